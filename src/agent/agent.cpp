@@ -100,6 +100,7 @@ void Agent::look() {
   model::Observation seen = observer_.observe(tasks_, writer_, desk_, std::exchange(events_, {}));
   for (const auto& [name, answer] : seen.peers) tasks_.note_timeline(answer.timeline);
   seen.shutting_down = stopping_;
+  seen.has_asked_other_site = has_asked_other_site_;
   seen.fence_budget = world_.guardian.fence_budget();
   model::Decision decision = judge_.decide(memory_, seen);
   const auto broken = judge_.violations(seen, decision);
@@ -189,6 +190,10 @@ void Agent::apply_dynamic_configuration() {
   if (**made == *settings_) return;
   apply(*made);
   if (started_) asio::co_spawn(executor_, world_.postgres.reload(), EndsTheAgent{});
+}
+
+void Agent::set_has_asked_other_site(bool has_asked) {
+  if (std::exchange(has_asked_other_site_, has_asked) != has_asked && has_asked) wake("the other site was asked");
 }
 
 void Agent::request_reload() {

@@ -44,6 +44,8 @@ class Agent {
   bool serves() const;
   // Called at each look at a closed store, in place of a decision.
   void on_closed_store(std::function<void()> callback) { on_closed_store_ = std::move(callback); }
+  // While false, a cluster that has another site does not open.
+  void set_has_asked_other_site(bool has_asked);
   void request_stop();    // SIGTERM
   void request_reload();  // SIGHUP
 
@@ -102,6 +104,7 @@ class Agent {
   std::optional<model::Exit> exit_;
   model::Instant stop_asked_at_{};
   bool stopping_ = false, started_ = false, keeps_lease_for_stop_ = false, looks_for_namesake_ = false;
+  bool has_asked_other_site_ = true;
   std::string last_rule_, last_says_;
   bool is_calm_ = false;
   model::Instant verdict_since_{};

@@ -11,6 +11,7 @@
 #include "agent/keeper.hpp"
 #include "agent/step_down.hpp"
 #include "agent/unexpected.hpp"
+#include "model/other_site.hpp"
 
 namespace matriarch::agent {
 
@@ -241,7 +242,10 @@ asio::awaitable<ports::PostgresResult<model::Timeline>> Tasks::claim_timeline() 
     world_.journal.log(ports::Level::kError, fmt::format("the store tells of timeline {}, which cannot be: this node is on timeline {}", newest, *here));
     newest = *here;
   }
-  const model::Timeline next{std::max(newest, *here).value + 1};
+  model::Timeline next{std::max(newest, *here).value + 1};
+  // Two sites that cannot hear each other must not take the same number: one has the odd ones, and one the even.
+  const model::OtherSite other = model::other_site_in(settings_->dynamic.document);
+  if (other.exists() && (next.value + other.term) % 2 != 0) ++next.value;
   auto claimed = co_await world_.store.claim_timeline(next, settings_->name, settings_->dynamic.timing.retry_timeout);
   if (!claimed) co_return tl::unexpected(ports::PostgresError{.what = fmt::format("timeline {} could not be claimed: {}", next, claimed.error().what)});
   co_return next;

@@ -98,7 +98,7 @@ std::vector<std::string_view> promises_resting_on(const Check& check) {
 const std::vector<Promise>& all_promises() {
   static const std::vector<Promise> table{writes_promise(),    commits_promise(),       failover_promise(),
                                           consumers_promise(), subscriptions_promise(), ways_in_promise(),
-                                          restore_promise()};
+                                          restore_promise(),   sites_promise()};
   return table;
 }
 

@@ -47,6 +47,7 @@ const std::vector<Promise>& all_promises();
 Promise writes_promise();
 Promise failover_promise();
 Promise ways_in_promise();
+Promise sites_promise();
 // Its rows in promises/data.cpp.
 Promise commits_promise();
 Promise consumers_promise();

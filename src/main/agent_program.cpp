@@ -265,6 +265,7 @@ class AgentProgram {
   asio::awaitable<boost::json::object> report_probes() {
     boost::json::object report = co_await rehearsal_->report();
     report.emplace("probes", boost::json::object()).first->value().as_object()["renewal_unfinished"] = unfinished_renewal_;
+    if (const auto seen = steps_->other_site()) report.emplace("inventory", boost::json::object()).first->value().as_object()["other_site"] = model::encode(*seen);
     co_return report;
   }
 
@@ -369,6 +370,8 @@ class AgentProgram {
                        .journal = journal_, .board = board_, .inbox = inbox_, .keeper = *keeper_, .poolers = &pgbouncers_};
     board_.on_publish([this] { pgbouncers_.follow_board(); });
     agent_ = std::make_unique<agent::Agent>(main_.get_executor(), world, agent::Judge::rules(), settings_, settings_maker());
+    agent_->set_has_asked_other_site(false);
+    steps_->begin_liaison([this] { agent_->set_has_asked_other_site(true); });
     second_store_.emplace(configuration_, store_place("next store: "), world, *agent_, *postmaster_, journal_);
     if (auto left = restart_file_.read()) agent_->inherit_restart(std::move(*left));
     if (const auto left = sync_file_.read()) agent_->inherit_sync(*left);

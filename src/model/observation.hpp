@@ -85,6 +85,7 @@ struct Observation {
   std::string last_event;                      // what caused this look, for the journal
   bool watchdog_active = false, watchdog_healthy = true;
   std::optional<Instant> watchdog_bites_at;    // unless the lease is renewed
+  bool has_asked_other_site = true;            // since the agent began, or has given that up
   bool shutting_down = false;                  // SIGTERM was received
   Milliseconds fence_budget{150};              // how long before valid_until the guardian begins to kill
 

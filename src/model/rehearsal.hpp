@@ -8,6 +8,7 @@
 
 #include "model/json_codec.hpp"
 #include "model/next_step.hpp"
+#include "model/other_site.hpp"
 
 namespace matriarch::model {
 
@@ -80,10 +81,11 @@ struct Inventory {
   std::optional<std::vector<boost::json::object>> ways_in = {};  // the routers' ports, as `matriarch route` lists them
   std::optional<ProxyHba> proxy_hba = {};
   std::optional<bool> commit_seen = {};  // postgres/rehearsal/commits.hpp
+  std::optional<OtherSiteSeen> other_site = {};
 };
 BOOST_DESCRIBE_STRUCT(Inventory, (),
                       (virtual_ip, census, settings, build, collations, libraries, extensions, ways_in, proxy_hba,
-                       commit_seen))
+                       commit_seen, other_site))
 
 struct Rehearsal {
   std::map<std::string, std::vector<ProbeResult>> probes = {};  // by the name of the check. Empty: all is well

@@ -45,7 +45,7 @@ std::optional<Answer> refuse_reinitialize(const Reading& reading) {
   const auto* cluster = reading.cluster();
   if (!cluster) return no_store();
   if (cluster->is_unlocked()) return text(503, "Cluster has no leader, can not reinitialize");
-  if (cluster->is_led_by(reading.settings->name)) return text(503, "I am the leader, can not reinitialize");
+  if (cluster->is_led_by(reading.settings->name) && !reading.dynamic().standby_cluster) return text(503, "I am the leader, can not reinitialize");
   return std::nullopt;
 }
 

@@ -223,6 +223,9 @@ class Maker {
       merged["recovery_conf"].get_object().emplace("restore_command", *command);
     read_postgresql(merged, is_node(), result_.settings, result_.complaints);
     result_.settings.postgresql.parameters = merge_parameters(local, shared);
+    const model::DynamicSettings& dynamic = result_.settings.dynamic;
+    if (dynamic.standby_cluster && model::flag_at(model::object_at(dynamic.document, "standby_cluster"), "may_discard"))
+      result_.settings.postgresql.remove_data_directory_on_diverged_timelines = true;
   }
 
   void read_store_section() {

@@ -122,9 +122,10 @@ json::object members_in(const std::vector<model::RecordedEvent>& records) {
 
 json::object with_state_of(const json::object& present, json::object old) {
   copy_key("pause", present, old);
-  if (names_a_source(present) != names_a_source(old)) copy_key("standby_cluster", present, old);
+  const bool has_other_site = model::find_by_path(present, "matriarch.other_site") != nullptr;
+  if (has_other_site || names_a_source(present) != names_a_source(old)) copy_key("standby_cluster", present, old);
   json::object own = model::object_at(old, "matriarch");
-  for (const char* key : {"pause", "maintenance", "paused_primary", "api_login_optional"})
+  for (const char* key : {"pause", "maintenance", "paused_primary", "api_login_optional", "other_site"})
     copy_key(key, model::object_at(present, "matriarch"), own);
   if (own == model::object_at(present, "matriarch"))
     copy_key("matriarch", present, old);

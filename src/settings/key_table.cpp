@@ -483,6 +483,8 @@ void add_slots_and_standby_cluster(Keys& keys) {
     {"standby_cluster.primary_slot_name", "string", D, "a replication slot there", {}, {.check = is_string()}},
     {"standby_cluster.archive_cleanup_command", "command", D, "how the archive is cleaned up", {}, {.check = is_string()}},
     {"standby_cluster.recovery_min_apply_delay", "time", D, "how far behind it WAL is replayed", {}, {.check = is_string()}},
+    {"standby_cluster.keep_timeline", "integer", D, "members on this timeline or an earlier one are not rewound or copied by themselves; written at a planned demotion"},
+    {"standby_cluster.may_discard", "boolean", D, "members that cannot follow are copied anew; set by matriarch site follow until all stream"},
     {"standby_cluster.create_replica_methods", "list of names", D, "how the standby leader is copied from it", {}, {.check = is_non_empty_list_of_strings()}},
   });
 }
@@ -502,6 +504,7 @@ void add_own(Keys& keys) {
     {"matriarch.migration", "name", D, "the member that is changing between Patroni and Matriarch; written by matriarch migrate"},
     {"matriarch.routers.**", "mapping", D, "the routers that status looks at; written by matriarch route"},
     {"matriarch.import.**", "mapping", D, "where the routers lead while an import has closed this cluster; written by matriarch import"},
+    {"matriarch.other_site.**", "mapping", D, "the members of the other site, and which site may lead; written by the members"},
     {"matriarch.paused_primary", "name", D, "a primary that was lost during a pause; written and removed by the members"},
     {"matriarch.failover.takeover", "boolean", D, "in a synchronous mode, the standbys fence a silent primary and replace it without waiting for its lease", flag(AT(dynamic.takeover))},
     {"matriarch.failover.takeover_after", "time", D, "about how long its host must be silent for that, or for fence_command; 150ms to 1min", duration(AT(dynamic.takeover_after), 150ms, 1min)},

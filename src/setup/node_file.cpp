@@ -178,6 +178,14 @@ json::object another_node(const json::object& own, const Place& place, const jso
   return tree;
 }
 
+void begin_second_site(json::object& configuration, json::object dynamic) {
+  name_peers(configuration, {});
+  if (auto* ours = section_of(configuration, "matriarch")) {
+    for (const char* of_first_site : {"vip", "pgbouncer"}) ours->erase(of_first_site);
+  }
+  configuration["bootstrap"].emplace_object()["dcs"] = std::move(dynamic);
+}
+
 void set_memory(json::object& configuration, const Place& place) {
   if (place.memory == 0) return;
   if (section_of(configuration, "matriarch") == nullptr) configuration["matriarch"].emplace_object();

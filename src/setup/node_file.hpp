@@ -47,6 +47,8 @@ boost::json::object first_node(const std::string& cluster, const Place& place, c
 // The same cluster, another node. `peers`: members of the embedded store that it can join by. An empty `data_dir` or
 // `bin_dir` is as on the node whose configuration `own` is.
 boost::json::object another_node(const boost::json::object& own, const Place& place, const boost::json::array& peers);
+// Makes a result of another_node() the first node of the second site, which begins with that dynamic configuration.
+void begin_second_site(boost::json::object& configuration, boost::json::object dynamic);
 void set_memory(boost::json::object& configuration, const Place& place);
 // Each member of a new cluster fits its parameters to its host. All have the same max_worker_processes, which leaves
 // the first one's `cores` to queries, and four to replication and extensions.

@@ -40,8 +40,8 @@ class Site(Herd):
         there = other.place()
         self.command("demote-cluster", "--host", there["host"], "--port", str(there["port"]), "--primary-slot-name", self.slot)
 
-    def promote(self):
-        self.command("promote-cluster")
+    def promote(self, *options):
+        self.command("promote-cluster", *options)
 
     def command(self, name, *options):
         done = self.ctl(name, self.scope, *options, "--force", "--timeout", "60s", timeout=90)
@@ -248,6 +248,60 @@ def test_a_member_is_not_made_from_the_backups_of_its_own_site(sites):
     assert b"from_backup" not in replica.log.read_bytes()[log_size:], replica.tail()
 
 
+def test_its_leader_is_copied_anew_on_request(sites):
+    leader = sites.passive.leader()
+    before = leader.postmaster()
+    done = sites.passive.ctl("reinit", sites.passive.scope, leader.name, "--force", timeout=90)
+    assert done.returncode == 0 and "completed" in done.stdout, done.stdout + done.stderr
+    sites.wait_healthy()
+    assert leader.postmaster() != before
+    wait_same_rows(sites)
+
+
+def refusal_of(site, *words):
+    done = site.ctl(words[0], site.scope, *words[1:], "--force", timeout=60)
+    assert done.returncode == 1, done.stdout + done.stderr
+    return done.stderr
+
+
+def test_what_would_lose_commits_is_refused(sites, build):
+    assert "takes writes" in refusal_of(sites.passive, "promote-cluster")
+    with Herd(build, size=1, scope="stranger") as stranger:
+        stranger.start()
+        [node] = stranger.nodes
+        assert "another database system" in refusal_of(sites.active, "demote-cluster", "--host", node.host, "--port", str(node.postgres_port))
+    [(receiver,)] = sites.passive.leader().query("SELECT pid FROM pg_stat_wal_receiver")
+    system.send([receiver], signal.SIGSTOP)
+    try:
+        fill_wal_files(sites.leader(), 1)
+        there = sites.passive.place()
+        assert "does not catch up" in refusal_of(sites.active, "demote-cluster", "--host", there["host"], "--port", str(there["port"]))
+    finally:
+        system.send([receiver], signal.SIGCONT)
+    sites.wait_healthy()
+
+
+def test_a_demoted_site_keeps_what_the_other_was_promoted_without(sites):
+    demoted, there = sites.active, sites.passive.place()
+    [(receiver,)] = sites.passive.leader().query("SELECT pid FROM pg_stat_wal_receiver")
+    timeline = sites.leader().status()["timeline"]
+    system.send([receiver], signal.SIGSTOP)
+    sites.leader().query("CREATE TABLE stranded AS SELECT 1")
+    # As demote-cluster leaves it if the stream stalls after its check.
+    demoted.configure(standby_cluster=json.dumps(there | {"primary_slot_name": demoted.slot, "keep_timeline": timeline}))
+    system.wait_until(demoted.standby_leader, 90, lambda: f"it is demoted{demoted.diagnosis}")
+    assert "that this one lacks" in refusal_of(sites.passive, "promote-cluster")
+    system.send([receiver], signal.SIGKILL)
+    sites.passive.promote("--accept-loss")
+    sites.swap()
+    system.wait_until(lambda: "site follow" in demoted.ctl("status").stdout, 60, lambda: demoted.ctl("status").stdout)
+    assert all(node.query("TABLE stranded") == [(1,)] for node in demoted.nodes)
+    done = demoted.ctl("site", "follow", "--force", timeout=120)
+    assert done.returncode == 0 and "Only this site has" in done.stdout, done.stdout + done.stderr
+    sites.wait_healthy()
+    assert all(node.query("SELECT to_regclass('stranded')") == [(None,)] for node in sites.nodes)
+
+
 def test_planned_move_there_and_back(sites):
     for _ in range(2):
         with Watch(sites) as watch:
@@ -275,7 +329,7 @@ def bring_back(sites, given_up):
 def test_a_site_that_was_given_up_is_rewound(sites):
     """It never stopped: only the operator could not reach it any more."""
     given_up = sites.active
-    sites.passive.promote()
+    sites.passive.promote("--accept-loss")
     sites.swap()
     bring_back(sites, given_up)
     assert [node for node in given_up.nodes if "running pg_rewind from remote member" in node.log.read_text()]
@@ -334,7 +388,7 @@ def test_a_rewound_site_does_not_replay_its_own_timeline_from_its_archive(sites)
         site.wait_healthy(60)
 
     given_up = sites.active
-    sites.passive.promote()
+    sites.passive.promote("--accept-loss")
     sites.swap()
     switch_over(given_up)
     namesake = given_up.leader().status()["timeline"]
@@ -361,7 +415,7 @@ def has_been_sent_wal_since(node, log_size):
 def test_a_standby_whose_agent_missed_the_return_of_its_site_is_copied_anew(sites):
     """Both sites begin a timeline of one number. The server finds its leader again by itself, which has the other one by then."""
     given_up = sites.active
-    sites.passive.promote()
+    sites.passive.promote("--accept-loss")
     sites.swap()
     leader = given_up.candidate()
     done = given_up.ctl("switchover", given_up.scope, "--leader", given_up.leader().name, "--candidate", leader.name, "--force", timeout=60)

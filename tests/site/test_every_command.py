@@ -16,7 +16,7 @@ WORDS = {
     "hba": "add hostssl shop shop 10.0.0.0/24 scram-sha-256", "report": "-o /tmp/report.tar.gz",
     "import check": "--from 'host=db1 user=nobody'", "import start": "--from 'host=db1 user=nobody'"}
 # These have nothing to work on here, and have to say so in a document.
-REFUSED = {"upgrade-major", "operation", "promote-cluster", "resume", "store recover", "store force-new-cluster", "member",
+REFUSED = {"upgrade-major", "operation", "promote-cluster", "demote-cluster", "resume", "store recover", "store force-new-cluster", "member", "site move", "site follow",
            "migrate check", "migrate move", "migrate back",  # test_migration.py has a host for these
            "import check", "import start", "import cut", "import back", "import finish"}
 STATE = """matriarch show-config --json; matriarch history --json; matriarch store status --json | grep -o '"role": "[a-z]*"'

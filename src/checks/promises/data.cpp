@@ -216,8 +216,9 @@ std::vector<std::string> subscriptions_left_out(const Look& look) {
 // ---- restore -------------------------------------------------------------------------------------------------------
 
 std::optional<std::string> has_no_backups(const Look& look) {
-  if (!look.dynamic.backup.stanza.empty()) return std::nullopt;
-  return "";
+  if (look.dynamic.backup.stanza.empty()) return "";
+  if (look.dynamic.standby_cluster) return "this site archives only while it has the primary";
+  return std::nullopt;
 }
 
 std::string repository_is_not_seen(const Look& look) {

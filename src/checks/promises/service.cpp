@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "checks/other_site.hpp"
 #include "checks/outlook.hpp"
 #include "checks/promise.hpp"
 #include "checks/reach.hpp"
@@ -125,7 +126,42 @@ std::string where_ways_in_lead(const Look& look) {
   return fmt::format("to {}: {}", look.facts.leader()->name, fmt::join(census_of_primary(look.facts).ways_in, ", "));
 }
 
+// ---- sites ---------------------------------------------------------------------------------------------------------
+
+std::optional<std::string> has_one_site(const Look& look) {
+  if (model::other_site_in(look.facts.configuration()).exists()) return std::nullopt;
+  return "";
+}
+
+std::string sites_are_not_compared(const Look& look) {
+  const auto seen = other_site_seen(look.facts);
+  if (seen && seen->leads == model::site_leads(look.facts.configuration())) return "the primary moves";
+  return seen && !lag_of_site(*seen).empty() ? "" : "a leader has not told its position";
+}
+
+std::string which_site_takes_over(const Look& look) {
+  const model::OtherSiteSeen seen = other_site_seen(look.facts).value_or(model::OtherSiteSeen());
+  if (seen.leads)
+    return fmt::format("the primary is {} at the other site. This one is {}, and could take over", seen.leader,
+                       lag_of_site(seen));
+  return fmt::format("the other site, led by {}, is {}, and could take over", seen.leader, lag_of_site(seen));
+}
+
 }  // namespace
+
+Promise sites_promise() {
+  return {.name = "sites",
+          .label = "sites",
+          .title = "The site that follows could take over, and is as far behind as `status` says",
+          .asked_by = "A cluster asks for it with `invite --second-site`.",
+          .declined = has_one_site,
+          .conditions = {{"The other site answers.", {"other_site_silent"}, Whose::kPrimary, true},
+                         {"Exactly one site leads.", {"both_sites_lead", "no_site_leads", "site_superseded"}},
+                         {"The other has a leader that streams, and is less than 10 s behind.",
+                          {"site_cannot_follow", "site_unready"}}},
+          .evidence = {{"Both leaders answer.", "their positions in the WAL", sites_are_not_compared}},
+          .sentence = which_site_takes_over};
+}
 
 Promise writes_promise() {
   return {

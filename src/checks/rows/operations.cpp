@@ -42,10 +42,10 @@ Find of_import(std::string OperationNote::*trouble) {
   });
 }
 
-// Finds nothing in a cluster whose backups Matriarch does not look after.
+// Finds nothing in a cluster whose backups Matriarch does not look after, or that takes none while it follows.
 Find of_backups(Findings (*find)(const Look&, const BackupLedger&)) {
   return with_store([find](const Look& look) -> Findings {
-    if (look.dynamic.backup.stanza.empty()) return {};
+    if (look.dynamic.backup.stanza.empty() || look.dynamic.standby_cluster) return {};
     if (look.facts.lacks_records)
       return {excused("", "the member that was asked does not show them: ask as root or postgres")};
     return find(look, backups_of(look.facts.cluster));

@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::array kParts{
     primary_rows,        // is there one that takes writes?
+    other_site_rows,     // or is that at the other site?
     write_rows,          // and does it commit?
     member_rows,         // is everybody there?
     store_rows,          // can it be replaced?

@@ -23,6 +23,7 @@ std::vector<Check> difference_rows();
 std::vector<Check> router_rows();
 std::vector<Check> failover_rows();
 std::vector<Check> site_rows();
+std::vector<Check> other_site_rows();
 std::vector<Check> operation_rows();
 std::vector<Check> host_rows();
 

@@ -61,6 +61,9 @@ int run_store_snapshot(Context& context, Words words);
 int run_store_restore(Context& context, Words words);
 int run_store_recover(Context& context, Words words);
 int run_store_move(Context& context, Words words);
+int run_site_move(Context& context, Words words);
+int run_site_follow(Context& context, Words words);
+int run_site_forget(Context& context, Words words);
 int run_create(Context& context, Words words);
 int run_invite(Context& context, Words words);
 int run_join(Context& context, Words words);
@@ -88,8 +91,9 @@ int run_operation(Context& context, Words words);
 int run_generate(Context& context, Words words);
 int run_route(Context& context, Words words);
 
-// A new invitation, as the command line for another host.
-std::string invite(Context& context);
+class NewNode;
+// Prints the commands for the other hosts, and returns them. REQUIRES: the node leads.
+boost::json::array invite_others(Context& context, NewNode& node);
 
 // This node's, with these names too. By default its key stays, for other programs may have a copy of either file.
 void renew_certificates(Context& context, const Words& added, bool makes_new_key = false);

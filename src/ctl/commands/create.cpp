@@ -35,7 +35,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr const char* kDefaultCluster = "main";
-constexpr int kFirstTokens = 2;  // three nodes survive the loss of one
 
 // The cluster's name becomes that of a file, a directory and a unit.
 void check_name(const Arguments& arguments, const std::string& cluster) {
@@ -188,20 +187,6 @@ setup::Credentials make_credentials(const setup::Place& place, const std::string
 std::string dashboard_of(const boost::json::object& configuration) {
   return fmt::format("https://{}/dashboard",
                      model::text_at(configuration.at("restapi").as_object(), "connect_address"));
-}
-
-// The commands for the other hosts. REQUIRES: the node leads.
-boost::json::array invite_others(Context& context, NewNode& node) {
-  boost::json::array commands;
-  for (int i = 0; i < kFirstTokens; ++i)
-    commands.emplace_back(invite(context) + (node.place().is_beside ? " --beside" : ""));
-  fmt::print(context.out(), "\nOn each other host, within an hour; each line lets one in:\n");
-  for (const auto& command : commands) fmt::print(context.out(), "  {}\n", command.get_string().c_str());
-  fmt::print(context.out(),
-             "\nMore of them: {0} invite. A third host that only votes: add --witness.\nTo connect on this host: "
-             "runuser -u postgres -- psql{1}\n",
-             node.invocation(), node.place().port == 5432 ? "" : fmt::format(" -p {}", node.place().port));
-  return commands;
 }
 
 boost::json::array take_over(Context& context, NewNode& node, const Adoption& former) {

@@ -12,6 +12,7 @@
 #include "host/addresses.hpp"
 #include "host/node_service.hpp"
 #include "model/member_view.hpp"
+#include "model/other_site.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -165,7 +166,7 @@ std::pair<std::string, DriverNeeds> dsn_for_client(const DsnRequest& request, Sq
 }  // namespace
 
 int run_dsn(Context& context, Words words) {
-  const DsnRequest request = read_dsn_request(context, std::move(words));
+  DsnRequest request = read_dsn_request(context, std::move(words));
   const auto cluster_name = context.cluster_in(request.names);
   const auto cluster = context.read(cluster_name);
   std::vector<model::HostPort> addresses;
@@ -174,6 +175,13 @@ int run_dsn(Context& context, Words words) {
     const auto& [host, port] = addresses.emplace_back(view.address.value_or(model::HostPort()));
     members.push_back({{"name", view.member->name.text}, {"host", host}, {"port", port}});
   }
+  const model::OtherSite other =
+      request.finds_by_itself() ? model::other_site_in(cluster->configuration()) : model::OtherSite();
+  for (const model::ListedMember& member : other.members) {
+    addresses.push_back({member.host, member.port});
+    members.push_back({{"name", member.name}, {"host", member.host}, {"port", member.port}});
+  }
+  request.names_all |= other.exists();  // the virtual IP stays at its site
   std::string dsn = bare_dsn(request, addresses);
   DriverNeeds needs;
   if (request.client) {

@@ -22,6 +22,7 @@
 #include "model/archive.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/other_site.hpp"
 #include "model/store_status.hpp"
 #include "net/http_client.hpp"
 #include "settings/address.hpp"
@@ -106,13 +107,28 @@ std::string fit_virtual_ip(boost::json::object& configuration) {
   return placed ? "" : placed.error();
 }
 
+// Its server streams a moment before its key says so.
+void await_leader(Context& context) {
+  for (auto wait = context.waiting(30s, 50ms); wait.again();) {
+    const auto view = context.try_read(context.cluster_name(std::nullopt));
+    if (view && (*view)->config && (*view)->leader_member() != nullptr) return;
+  }
+}
+
 // A witness has no API to follow: its service is ready when the store has begun.
-void begin(NewNode& node, Context& context, bool is_witness) {
+void begin(NewNode& node, Context& context, bool is_witness, bool is_second_site) {
   node.start_service();
   context.load(node.files().configuration);
   if (!is_witness) {
     node.follow(streams_or_leads);
     node.tell_derived_parameters();
+  }
+  if (is_second_site) {
+    fmt::print(context.out(), "{} leads the second site, and follows the first. See: {} status\n", node.place().name,
+               node.invocation());
+    await_leader(context);
+    invite_others(context, node);
+    return;
   }
   fmt::print(context.out(), "{} is a {}. See: {} {}\n", node.place().name,
              is_witness ? "witness, which votes once the others have let it in" : "standby", node.invocation(),
@@ -154,8 +170,11 @@ std::string strings_to_print_again(const Context& context, std::string_view memb
 
 struct Invited {
   std::string address, token;
+  bool is_second_site = false;
   std::string command() const {
-    return token.empty() ? "" : fmt::format("matriarch join {} --token {}", address, token);
+    return token.empty()
+               ? ""
+               : fmt::format("matriarch join {} --token {}{}", address, token, is_second_site ? " --second-site" : "");
   }
 };
 
@@ -175,14 +194,29 @@ Invited ask_for_token(Context& context) {
 
 }  // namespace
 
-std::string invite(Context& context) {
-  return ask_for_token(context).command();
+boost::json::array invite_others(Context& context, NewNode& node) {
+  constexpr int kFirstTokens = 2;  // three nodes survive the loss of one
+  boost::json::array commands;
+  for (int i = 0; i < kFirstTokens; ++i)
+    commands.emplace_back(ask_for_token(context).command() + (node.place().is_beside ? " --beside" : ""));
+  fmt::print(context.out(), "\nOn each other host, within an hour; each line lets one in:\n");
+  for (const auto& command : commands) fmt::print(context.out(), "  {}\n", command.get_string().c_str());
+  fmt::print(context.out(),
+             "\nMore of them: {0} invite. A third host that only votes: add --witness.\nTo connect on this host: "
+             "runuser -u postgres -- psql{1}\n",
+             node.invocation(), node.place().port == 5432 ? "" : fmt::format(" -p {}", node.place().port));
+  return commands;
 }
 
 int run_invite(Context& context, Words words) {
+  bool is_second_site = false;
   Arguments arguments(context, "", "Print the command that lets one more node into the cluster, once, within an hour");
+  arguments.flag("--second-site", is_second_site, "For the first host of a second site, which follows this one");
   arguments.parse(std::move(words));
-  const Invited invited = context.is_dry_run() ? Invited() : ask_for_token(context);
+  if (is_second_site && model::other_site_in(context.read(context.cluster_name({}))->configuration()).exists())
+    throw Failure{"this cluster has another site already. For one more member of that site, run `invite` there"};
+  Invited invited = context.is_dry_run() ? Invited() : ask_for_token(context);
+  invited.is_second_site = is_second_site;
   // First, and as a comment: whoever pastes all that it prints may still add options.
   fmt::print(context.streams().err, "# {}\n", strings_to_print_again(context, "the new one"));
   context.streams().err.flush();
@@ -201,18 +235,21 @@ int run_join(Context& context, Words words) {
   std::vector<std::string> members;
   NodeOptions options;
   std::optional<std::string> token;
-  bool is_witness = false, replaces = false;
+  bool is_witness = false, replaces = false, is_second_site = false;
   Arguments arguments(context, "ADDRESS [--replace [MEMBER]]",
                       "Make this host a node of the cluster that gave the token");
   arguments.rest(members)
       .option("--token", token, "Of `matriarch invite`; also MATRIARCH_TOKEN in the environment")
       .flag("--replace", replaces, "Take the place of a lost member: MEMBER, or the one of this name")
-      .flag("--witness", is_witness, "Only vote: no PostgreSQL, no data");
+      .flag("--witness", is_witness, "Only vote: no PostgreSQL, no data")
+      .flag("--second-site", is_second_site, "Begin a second site, with a store of its own, that follows that cluster");
   options.add_to(arguments);
   arguments.parse(std::move(words));
   if (members.empty() || members.size() > (replaces ? 2 : 1))
     arguments.fail(members.empty() ? "Missing argument 'ADDRESS'."
                                    : fmt::format("Got unexpected extra argument ({})", members.back()));
+  if (is_second_site && (is_witness || replaces))
+    arguments.fail("--second-site does not go with --witness and --replace");
   if (is_witness && options.memory) arguments.fail("--witness does not go with --memory: it runs no PostgreSQL");
   const auto invitation = read_token(arguments, context, std::move(token));
   if (!context.is_dry_run()) require_root(context.command());
@@ -238,11 +275,14 @@ int run_join(Context& context, Words words) {
       {"postgresql", installed_versions(place)},
       {"request", value_of(setup::make_request(key))},
       {"witness", is_witness},
+      {"second_site", is_second_site},
       {"dry_run", true}};
   if (replaces) guest["replace"] = members.size() > 1 ? members[1] : "";
   // First without using up the token: what is in the way here is found before.
   const auto shown = ask_to_join(context, members.front(), invitation, guest);
   const std::string cluster = model::text_at(shown, "cluster");
+  if (is_second_site && !model::flag_at(shown, "second_site"))
+    throw Failure{members.front() + " runs a version without second sites: upgrade Matriarch there"};
   if (replaces) {
     const std::string lost = model::text_at(shown, "replaces");
     if (lost.empty())
@@ -291,7 +331,7 @@ int run_join(Context& context, Words words) {
                                         .authority = {.certificate = model::text_at(answer, "authority"),
                                                       .key = model::text_at(answer, "authority_key")}});
   if (!options.no_start)
-    begin(node, context, is_witness);
+    begin(node, context, is_witness, is_second_site);
   else
     fmt::print(context.out(), "Start it: systemctl enable --now {}\n", host::service_of(cluster));
   const std::string former = model::text_at(shown, "former_address");

@@ -7,9 +7,13 @@
 #include "ctl/asking/durations.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/asking/local_zone.hpp"
+#include "ctl/operations/site_guard.hpp"
 #include "ctl/showing/member_listing.hpp"
 #include "ctl/tally.hpp"
+#include "model/json_fields.hpp"
+#include "model/json_merge.hpp"
 #include "model/json_text.hpp"
+#include "model/other_site.hpp"
 #include "model/quantity.hpp"
 
 namespace matriarch::ctl {
@@ -48,7 +52,6 @@ int follow_change(Context& context, Tally& tally, const std::string& cluster_nam
     last = line;
     if (is_finished(*now, change, old_leader)) {
       tally.details["new_leader"] = leader->name.text;
-      fmt::print(context.out(), "{} cluster is successfully {}\n{}", stamp(context.wall_now()), change.done, list_members(*now, cluster_name, {}));
       return 0;
     }
   }
@@ -56,17 +59,28 @@ int follow_change(Context& context, Tally& tally, const std::string& cluster_nam
                             std::chrono::duration_cast<std::chrono::seconds>(change.timeout).count()), 4};
 }
 
-int change_kind(Context& context, Tally& tally, const std::string& cluster_name, const Change& change, const json::value& section) {
+void tell_success(Context& context, const std::string& cluster_name, const Change& change) {
+  fmt::print(context.out(), "{} cluster is successfully {}\n{}", stamp(context.wall_now()), change.done, list_members(*context.read(cluster_name), cluster_name, {}));
+}
+
+operations::Addresses addresses_in(const json::object& section) {
+  const auto text = [&](const char* key) { return section.contains(key) ? model::comparison_text(section.at(key)) : ""; };
+  return {text("host"), text("port")};
+}
+
+// `make_patch` refuses what would lose commits.
+int change_kind(Context& context, Tally& tally, const std::string& cluster_name, const Change& change, const std::function<json::object(const model::Cluster&)>& make_patch) {
   const auto cluster = context.read(cluster_name);
   const std::string noun = change.action == "demote" ? "demotion" : "promotion";
   if (!cluster->leader || !cluster->leader_member()) throw Failure{fmt::format("Cluster has no leader, {} is not possible", noun)};
   const auto& leader = *cluster->leader_member();
   if (leader.role == change.target_role) throw Failure{"Cluster is already in the required state"};
   context.out() << "Current cluster topology\n" << list_members(*cluster, cluster_name, {});
+  const json::object patch = make_patch(*cluster);
   if (!change.force && !tally.is_dry_run() && !context.prompt().confirm(fmt::format("Are you sure you want to {} {} cluster?", change.action, cluster_name))) {
     throw Failure{"Aborted cluster " + noun};
   }
-  const std::string body = model::write_json(json::object{{"standby_cluster", section}}, model::JsonSpacing::kSpaced);
+  const std::string body = model::write_json(patch, model::JsonSpacing::kSpaced);
   tally.details = {{"old_leader", leader.name.text}, {"new_leader", nullptr}};
   const auto sent = tally.send(leader, {.method = "PATCH", .endpoint = "config", .body = body, .timeout = 15s});
   if (!sent) return 0;
@@ -102,7 +116,23 @@ int run_demote_cluster(Context& context, Words words) {
   if (section.empty()) throw Failure{"At least --host, --port or --restore-command should be specified"};
   if (slot && !slot->empty()) section["primary_slot_name"] = *slot;
   const auto cluster_name = context.cluster_in(names);
-  return tally.carry_out(cluster_name, [&] { return change_kind(context, tally, cluster_name, change, section); });
+  SiteGuard guard(context, cluster_name, addresses_in(section));
+  auto other = SiteGuard::Other::kNotAsked;
+  const auto make_patch = [&](const model::Cluster& cluster) {
+    other = guard.check_demotion(section.contains("restore_command"));
+    if (other == SiteGuard::Other::kFollows) section["keep_timeline"] = cluster.newest_timeline().value;
+    if (other == SiteGuard::Other::kPromoted) {
+      guard.tell_own_commits();
+      section["may_discard"] = true;
+    }
+    return json::object{{"standby_cluster", section}};
+  };
+  return tally.carry_out(cluster_name, [&] {
+    const int code = change_kind(context, tally, cluster_name, change, make_patch);
+    if (other == SiteGuard::Other::kFollows && !tally.is_dry_run()) guard.require_last_checkpoint();
+    if (!tally.is_dry_run()) tell_success(context, cluster_name, change);
+    return code;
+  });
 }
 
 int run_promote_cluster(Context& context, Words words) {
@@ -111,11 +141,25 @@ int run_promote_cluster(Context& context, Words words) {
   Words names;
   Tally tally(context);
   Arguments arguments(context, "[CLUSTER_NAME]", "Promote cluster, make it run standalone");
-  arguments.option("--timeout", timeout, "Give up waiting after that time").flag("--force", change.force, "Do not ask for confirmation at any point").rest(names);
+  bool accepts_loss = false;
+  arguments.flag("--accept-loss", accepts_loss, "Go on although the other site takes writes, or has commits that this one lacks").option("--timeout", timeout, "Give up waiting after that time").flag("--force", change.force, "Do not ask for confirmation at any point").rest(names);
   arguments.parse(std::move(words));
   change.timeout = duration_of(arguments, "--timeout", timeout, 0ms);
   const auto cluster_name = context.cluster_in(names);
-  return tally.carry_out(cluster_name, [&] { return change_kind(context, tally, cluster_name, change, nullptr); });
+  const auto make_patch = [&](const model::Cluster& cluster) {
+    const json::object dynamic = cluster.configuration();
+    const std::string loss = SiteGuard(context, cluster_name, addresses_in(model::object_at(dynamic, "standby_cluster"))).loss_of_promotion();
+    if (!loss.empty() && !accepts_loss) throw Failure{loss + "\nNothing was changed. To promote this site all the same, add --accept-loss"};
+    if (!loss.empty()) fmt::print(context.streams().err, "Warning: {}\n", loss);
+    json::object patch{{"standby_cluster", nullptr}};
+    if (model::other_site_in(dynamic).exists()) patch["matriarch"].emplace_object()["other_site"] = {{"closed", nullptr}, {"promote_from", nullptr}};
+    return patch;
+  };
+  return tally.carry_out(cluster_name, [&] {
+    const int code = change_kind(context, tally, cluster_name, change, make_patch);
+    if (!tally.is_dry_run()) tell_success(context, cluster_name, change);
+    return code;
+  });
 }
 
 }  // namespace matriarch::ctl

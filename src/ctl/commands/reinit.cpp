@@ -15,6 +15,7 @@
 #include "ctl/tally.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/member_view.hpp"
 #include "model/patroni_words.hpp"
 
 namespace matriarch::ctl {
@@ -134,8 +135,9 @@ bool reinitialize(Context& context, Tally& tally, const Member& member, bool fro
   }
 }
 
-int reinitialize_members(Context& context, Tally& tally, const std::string& cluster_name, const Selection& selection, const ReinitOptions& options) {
+int reinitialize_members(Context& context, Tally& tally, const std::string& cluster_name, Selection selection, const ReinitOptions& options) {
   const auto cluster = context.read(cluster_name);
+  if (model::modes_of(*cluster).standby_cluster) selection.role = RoleFilter::kAny;
   const auto members = select_members(context, *cluster, cluster_name, selection);
   if (!members.empty() && context.strict())
     fmt::print(context.out(), "Unless it comes from the backup, the copy has the primary's postgresql*.conf, and its files that the member lacks. The member's pg_hba.conf and other files stay.\n");

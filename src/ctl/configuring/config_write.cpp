@@ -9,6 +9,7 @@
 #include "model/authorship.hpp"
 #include "model/json_text.hpp"
 #include "model/masks.hpp"
+#include "operations/tables/site_pair.hpp"
 #include "settings/dynamic.hpp"
 #include "settings/restart_needs.hpp"
 
@@ -81,6 +82,10 @@ std::string reasons_against(Context& context, const model::Cluster& cluster, con
   for (const auto& complaint : settings::refuse_change(config_key_of(cluster).document, wanted,
                                                        limits_in(context, cluster), context.settings().lock_commands))
     reasons.push_back(settings::to_sentence(complaint));
+  if (model::other_site_in(wanted).exists() && !model::site_leads(wanted)) {
+    for (const std::string& key : operations::shared_keys_changed(cluster.configuration(), wanted))
+      reasons.push_back(key + " comes from the site that has the primary: change it there, or in a node's own file");
+  }
   return fmt::format("{}", fmt::join(reasons, "\n"));
 }
 

@@ -22,8 +22,16 @@ MemberSteps MemberSteps::running(Context& context, const std::string& cluster) {
 
 boost::json::object MemberSteps::run_on(const std::string& name, const std::string& step,
                                         const boost::json::object& arguments) const {
-  using Outcome = operations::Report::Outcome;
   if (!api_urls.contains(name)) throw Failure{name + " runs Patroni, and this needs Matriarch there"};
+  auto result = run_where_known(name, step, arguments);
+  if (!result) throw Failure{fmt::format("{}: {}", name, operations::kLacksStep)};
+  return std::move(*result);
+}
+
+std::optional<boost::json::object> MemberSteps::run_where_known(const std::string& name, const std::string& step,
+                                                                const boost::json::object& arguments) const {
+  using Outcome = operations::Report::Outcome;
+  if (!api_urls.contains(name)) return std::nullopt;
   const auto services = std::make_shared<CommandServices>(context, cluster);
   const auto assignment =
       std::make_shared<operations::Assignment>(operations::Assignment{.api_url = api_urls.at(name)});
@@ -36,6 +44,7 @@ boost::json::object MemberSteps::run_on(const std::string& name, const std::stri
     assignment->is_dropped = now > assignment->unheard_since.value_or(now) + std::chrono::seconds(20);
     if (assignment->is_dropped) throw Failure{fmt::format("{} does not answer: {}", name, assignment->report.text)};
   }
+  if (assignment->report.text == operations::kLacksStep) return std::nullopt;
   if (assignment->report.outcome == Outcome::kFailed)
     throw Failure{fmt::format("{}: {}", name, assignment->report.text)};
   return assignment->report.result;

@@ -1,4 +1,4 @@
-// The members' part in setting a router up: single steps, which need no record. Everything throws Failure.
+// Single steps on members, which need no record. Everything throws Failure.
 #pragma once
 
 #include "ctl/commands/commands.hpp"
@@ -15,6 +15,9 @@ struct MemberSteps {
   static MemberSteps running(Context& context, const std::string& cluster);
   boost::json::object run_on(const std::string& name, const std::string& step,
                              const boost::json::object& arguments) const;
+  // Nothing: its program lacks that step.
+  std::optional<boost::json::object> run_where_known(const std::string& name, const std::string& step,
+                                                     const boost::json::object& arguments) const;
 };
 
 }  // namespace matriarch::ctl

@@ -10,11 +10,15 @@
 #include "host/packages.hpp"
 #include "model/host_port.hpp"
 #include "model/json_fields.hpp"
+#include "model/json_merge.hpp"
 #include "model/json_text.hpp"
+#include "model/masks.hpp"
 #include "model/member_view.hpp"
 #include "node/stores/store_access.hpp"
 #include "node/stores/store_disk.hpp"
 #include "operations/model/secret_steps.hpp"
+#include "operations/tables/members.hpp"
+#include "operations/tables/site_pair.hpp"
 #include "rest/gate.hpp"
 #include "setup/authorities.hpp"
 #include "setup/node_certificates.hpp"
@@ -74,7 +78,25 @@ std::optional<Answer> refuse_name(const std::string& name, const model::Cluster*
         400, "the name of a member is made of letters, digits, '.', '-' and '_', at most 63: choose one with --name");
   if (cluster != nullptr && cluster->find(model::MemberName(name)) != nullptr)
     return rest::text(409, fmt::format("this cluster has a member {} already: choose another name with --name", name));
+  if (cluster != nullptr && model::other_site_in(cluster->configuration()).find(name) != nullptr)
+    return rest::text(409, fmt::format("the other site has a member {}: choose another name with --name", name));
   return std::nullopt;
+}
+
+std::optional<Answer> refuse_second_site(const model::Settings& settings, const model::Cluster* cluster) {
+  if (cluster != nullptr && model::other_site_in(cluster->configuration()).exists())
+    return rest::text(409, "this cluster has another site already. If that is gone for good: matriarch site forget");
+  if (cluster == nullptr || operations::serving_primary(*cluster) == nullptr)
+    return rest::text(409, "a second site needs a running primary here");
+  if (!settings.uses_embedded_store())
+    return rest::text(409, "a second site is made from a cluster on the embedded store: see `store move`");
+  if (!settings.dynamic.use_slots) return rest::text(409, "a second site needs postgresql.use_slots");
+  return std::nullopt;
+}
+
+model::ListedMember as_listed(const setup::Place& place, const model::Settings& settings) {
+  const std::string api = model::host_and_port({place.address, settings.restapi.connect_address.port});
+  return {place.name, place.address, settings.postgresql.connect_address.port, fmt::format("https://{}/patroni", api)};
 }
 
 // The address becomes a part of other nodes' configurations.
@@ -198,6 +220,23 @@ asio::awaitable<model::Result<std::string>> Admission::remove_member(std::string
   co_return co_await run_command_(std::move(words), kPatienceWithRemoval);
 }
 
+// Returns the configuration that the second site begins with.
+asio::awaitable<model::Result<json::object>> Admission::note_second_site(
+    model::Cluster cluster, setup::Place place, std::shared_ptr<const model::Settings> settings, bool is_dry_run) {
+  const auto id = setup::make_password();
+  if (!id || !cluster.config) co_return tl::unexpected(id ? "this cluster has no configuration" : id.error());
+  const json::object patch =
+      operations::patch_for_second_site("pair-" + id->substr(0, 12), as_listed(place, *settings));
+  std::vector<std::string> words{"edit-config", "--json", is_dry_run ? "--dry-run" : "--force"};
+  for (const char* path : {"matriarch.other_site", "slots.other_site"})
+    words.push_back(fmt::format("--set={}={}", path, model::write_json(*model::find_by_path(patch, path))));
+  model::merge_patch(cluster.config->document, patch);
+  json::object dynamic = operations::configuration_of_second_site(cluster, settings->postgresql);
+  const auto noted = co_await run_command_(std::move(words), kPatienceWithRemoval);
+  if (!noted) co_return tl::unexpected(noted.error());
+  co_return dynamic;
+}
+
 asio::awaitable<Answer> Admission::admit(json::object guest) {
   const auto snapshot = services_.board.latest();
   if (!snapshot || !snapshot->seen.settings) co_return rest::text(503, "this node has just been started: try again");
@@ -217,6 +256,8 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   if (auto refused = refuse_name(place.name, cluster)) co_return *refused;
   if (auto refused = refuse_address(place.address)) co_return *refused;
   if (auto refused = refuse_postgresql(guest, *snapshot)) co_return *refused;
+  const bool is_second_site = model::flag_at(guest, "second_site");
+  if (auto refused = is_second_site ? refuse_second_site(*settings, cluster) : std::nullopt) co_return *refused;
   const auto shared = setup::read_tls_names(settings->authority_keyfile);
   if (!shared) co_return rest::text(503, shared.error());
   const auto subject = subject_for(guest, *settings, *shared);
@@ -250,7 +291,7 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
           409, removed.error() + (is_dry_run ? "" : "; the token is used up: matriarch invite gives another"));
   }
   if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings->store);
-      embedded != nullptr && !is_dry_run) {
+      embedded != nullptr && !is_dry_run && !is_second_site) {
     const auto remembered =
         setup::add_peer(embedded->peers_file, model::host_and_port({place.address, embedded->advertise.port}));
     if (!remembered)
@@ -262,6 +303,13 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   json::object configuration =
       is_witness ? setup::witness(own.raw, place, peers) : setup::another_node(own.raw, place, peers);
   json::object answer{{"cluster", settings->scope}};
+  if (is_second_site) {
+    auto dynamic = co_await note_second_site(*cluster, place, settings, is_dry_run);
+    if (!dynamic) co_return rest::text(503, dynamic.error());
+    // pg_hba may have passwords, and the token is not used up yet.
+    setup::begin_second_site(configuration, is_dry_run ? model::with_masks(*dynamic) : std::move(*dynamic));
+    answer["second_site"] = true;
+  }
   if (!replaced->empty()) answer["replaces"] = *replaced;
   if (const std::string former = former_address(cluster, replaced->empty() ? place.name : *replaced);
       !former.empty() && former != place.address)

@@ -46,6 +46,8 @@ class Admission {
   boost::asio::awaitable<model::Result<std::string>> find_replaced(const boost::json::object& guest,
                                                                    const model::Cluster* cluster);
   boost::asio::awaitable<model::Result<std::string>> remove_member(std::string name, bool is_dry_run);
+  boost::asio::awaitable<model::Result<boost::json::object>> note_second_site(
+      model::Cluster cluster, setup::Place place, std::shared_ptr<const model::Settings> settings, bool is_dry_run);
 
   Services services_;
   rest::RunCommand run_command_ = own_commands(services_.source);

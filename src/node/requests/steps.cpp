@@ -54,6 +54,12 @@ Steps::Steps(StepsPlace place)
 void Steps::note_change_of_store() {
   of_cluster_.wake();
   of_backups_.wake();
+  if (liaison_) liaison_->note_change_of_store();
+}
+
+void Steps::begin_liaison(std::function<void()> on_asked) {
+  asio::co_spawn(place_.executor, liaison_.emplace(services_, place_.journal, std::move(on_asked)).run(),
+                 agent::EndsTheAgent{});
 }
 
 void Steps::may_start(ports::Postgres& postgres, ports::Guardian& guardian) {

@@ -3,6 +3,7 @@
 
 #include "node/configuration/configuration.hpp"
 #include "operations/driver/dispatcher.hpp"
+#include "operations/driver/liaison.hpp"
 #include "operations/driver/step_gate.hpp"
 #include "ports/board.hpp"
 #include "ports/guardian.hpp"
@@ -40,6 +41,9 @@ class Steps final : public operations::Host {
   // POST /matriarch/steps, /matriarch/operation, and below. REQUIRES: access was granted.
   boost::asio::awaitable<rest::Answer> answer(net::HttpRequest request, std::string actor);
   void note_change_of_store();
+  // For a member that is not held.
+  void begin_liaison(std::function<void()> on_asked);
+  std::optional<model::OtherSiteSeen> other_site() const { return liaison_ ? liaison_->seen() : std::nullopt; }
   // The primary runs `backup due` when the schedule may want a backup or a verification, and sends each change of
   // its configuration to the repository.
   void follow(const ports::Snapshot& snapshot);
@@ -62,6 +66,7 @@ class Steps final : public operations::Host {
   std::shared_ptr<operations::ServicesWithStore> services_;
   operations::StepGate gate_;
   operations::Dispatcher of_cluster_, of_backups_;
+  std::optional<operations::Liaison> liaison_;
   ports::Postgres* postgres_ = nullptr;
   ports::Guardian* guardian_ = nullptr;
   postgres::Deadline schedule_rests_until_{}, saving_rests_until_{};

@@ -46,6 +46,7 @@ Words keys_of(const std::string& request) {
       {"rolling-restart", {"dry_run", "since"}},
       {"backup", {"dry_run", "type", "member"}},
       {"rotate-password", {"dry_run", "users", "without", "allow_plain_http"}},
+      {kSiteMove, {"dry_run", "accept_loss"}},
       {"/follow", {"from_line"}},
       {"/cut", {}},
       {"/finish", {"without"}},
@@ -54,7 +55,7 @@ Words keys_of(const std::string& request) {
       {"/stop", {"now"}}};
   const auto found = keys.find(request);
   require(found != keys.end(),
-          R"("kind" is rolling-restart, upgrade-minor, upgrade-major, restore, backup or rotate-password)");
+          R"("kind" is rolling-restart, upgrade-minor, upgrade-major, restore, backup, rotate-password or site move)");
   return found->second;
 }
 
@@ -125,6 +126,7 @@ Operation::Kind kind_in(const DeskBody& body, DriverServices& services) {
   if (body.kind == "rotate-password")
     return Rotation{
         .users = body.users, .without = body.without, .timeout_ms = 60'000, .allow_plain_http = body.allow_plain_http};
+  if (body.kind == kSiteMove) return SiteMove{.may_lose_slots = body.accept_loss};
   return restore_in(body, services);
 }
 

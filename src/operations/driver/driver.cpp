@@ -4,6 +4,7 @@
 
 #include "model/json_fields.hpp"
 #include "model/timestamp.hpp"
+#include "operations/tables/members.hpp"
 
 namespace matriarch::operations {
 
@@ -191,10 +192,10 @@ std::shared_ptr<Assignment> Driver::assignment_for(const std::string& member) {
   const model::Member* key = reports_.cluster->find(model::MemberName(member));
   const auto noted = operation_.members.find(member);
   if (key != nullptr && noted != operation_.members.end()) noted->second = key->api_url;
-  if (key != nullptr)
-    at->second->api_url = key->api_url;
-  else if (noted != operation_.members.end())
+  if (key == nullptr && noted != operation_.members.end())
     at->second->api_url = noted->second;
+  else if (std::string url = api_url_of(*reports_.cluster, member); !url.empty())
+    at->second->api_url = std::move(url);
   // Members check a runner against the record of the cluster's lane, so the steps of a backup come without one.
   at->second->runner = lane_of(operation_) == Lane::kCluster ? operation_.lease.runner : "";
   return is_new ? at->second : nullptr;

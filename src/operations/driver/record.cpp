@@ -70,6 +70,8 @@ Operation::Kind read_kind(const json::object& record) {
   if (name == kRenewal) return decode<Renewal>(record);
   if (name == model::kStoreMove) return decode<StoreMove>(record);
   if (name == "import") return decode<Import>(record);
+  if (name == kSiteMove) return decode<SiteMove>(record);
+  if (name == kSiteFollow) return decode<SiteFollow>(record);
   throw Failed("no such kind");
 }
 

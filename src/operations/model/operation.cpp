@@ -21,6 +21,8 @@ struct NameOfKind {
   std::string operator()(const Renewal& /*renewal*/) const { return kRenewal; }
   std::string operator()(const StoreMove& /*move*/) const { return model::kStoreMove; }
   std::string operator()(const Import& /*import*/) const { return "import"; }
+  std::string operator()(const SiteMove& /*move*/) const { return kSiteMove; }
+  std::string operator()(const SiteFollow& /*follow*/) const { return kSiteFollow; }
 };
 
 }  // namespace

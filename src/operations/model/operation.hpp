@@ -5,6 +5,7 @@
 
 #include "operations/model/import_steps.hpp"
 #include "operations/model/secret_steps.hpp"
+#include "operations/model/site_steps.hpp"
 #include "operations/model/upgrade_steps.hpp"
 
 namespace matriarch::operations {
@@ -162,6 +163,30 @@ BOOST_DESCRIBE_STRUCT(Import, (ImportPlan),
                       (task, open, has_password, was_cut, must_turn, without_source, failures, obstacles, proof,
                        move_clients, may_have_moved, cuts_tried, no_cut, stalled, strays, shut))
 
+// The primary goes to the other site. The record is that of the site which gives it up.
+struct SiteMove {
+  bool may_lose_slots = false;
+  std::uint32_t timeline = 0;
+  model::Lsn written;          // before the stop
+  std::int64_t term = 0;       // of the other site: it takes over with this one, or renounces by the next
+  std::string via;             // the member there that is asked; empty: all are
+  Words followers;             // its members that have to get the last checkpoint, the leader first
+  std::int64_t closed_ms = 0;  // since 1970
+  bool is_released = false;    // noted before the other site is told
+  bool has_taken_over = false;
+};
+BOOST_DESCRIBE_STRUCT(SiteMove, (),
+                      (may_lose_slots, timeline, written, term, via, followers, closed_ms, is_released, has_taken_over))
+
+// This site follows the other one again, whatever that takes.
+struct SiteFollow : UpgradeFacts {
+  Addresses source;
+  std::uint32_t timeline = 0;  // of the primary there
+  bool may_have_own_commits = false;
+  ServerFacts system;  // of that primary, if it is another than this site's
+};
+BOOST_DESCRIBE_STRUCT(SiteFollow, (UpgradeFacts), (source, timeline, may_have_own_commits, system))
+
 // A member's last answer to a request that changes something. Status 0: there was none.
 struct Answered {
   unsigned status = 0;
@@ -305,6 +330,7 @@ struct Unwritten {
   bool has_own_next_store = false;
   bool allow_plain_http = false;  // for the secrets of the next store
   bool file_has_secrets = true;   // the newest of the backup tool
+  Options configuration_of_other_site;
   PrimaryFacts primary;
   Survey survey;
   Words lines;   // only for the operator who drives
@@ -312,7 +338,8 @@ struct Unwritten {
 };
 
 struct Operation : Progress {
-  using Kind = std::variant<RollingRestart, Restore, MajorUpgrade, BackupRun, Rotation, StoreMove, Import, Renewal>;
+  using Kind = std::variant<RollingRestart, Restore, MajorUpgrade, BackupRun, Rotation, StoreMove, Import, Renewal,
+                            SiteMove, SiteFollow>;
   Kind kind;
   Unwritten unwritten;
 

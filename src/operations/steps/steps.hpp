@@ -54,6 +54,7 @@ std::vector<StepWork> router_steps();
 std::vector<StepWork> import_steps();
 std::vector<StepWork> secret_steps();
 std::vector<StepWork> authority_steps();
+std::vector<StepWork> site_steps();
 
 // The replica method: a delta restore, if the repository leads to where that server is.
 void restore_standby_of(const Node& node, const std::string& conninfo);

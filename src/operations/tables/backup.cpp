@@ -76,16 +76,39 @@ json::object configuration_with_backups(const Turn& turn, const json::object& sc
   return wanted;
 }
 
+// pgBackRest takes no backup without a primary. A standby cluster gets all else, so that it archives from its first
+// commit on, and needs no restart on that day.
+bool only_prepares(const Turn& turn) {
+  return sets_up(turn.operation) && model::modes_of(turn.cluster()).standby_cluster;
+}
+
+void note_members_for_setup(Turn& turn) {
+  if (!only_prepares(turn)) return note_running_members(turn);
+  const model::Member* leader = serving_leader(turn.cluster());
+  if (leader == nullptr) throw Failed("this needs a running standby leader: see `status`");
+  note_present_members(turn);
+  turn.operation.primary = leader->name.text;
+}
+
 Rows check() {
-  return {act("members", note_running_members),
-          act("configuration", [](Turn& turn) { configuration_with_backups(turn); }),
-          ask(step::kDescribePrimary, kThePrimary).then([](Turn& turn) {
-            BackupRun& backup = backup_of(turn);
-            const PrimaryFacts primary = turn.result(step::kDescribePrimary);
-            backup.aim.system_id = primary.system_id;
-            backup.needs_restart = primary.archive_mode != "on";
-            backup.is_first = turn.dynamic().backup.stanza.empty();
-          })};
+  const auto describe_site = [](Turn& turn) {
+    BackupRun& backup = backup_of(turn);
+    backup.aim.system_id = turn.cluster().initialize.value_or("");
+    backup.needs_restart = backup.is_first;
+  };
+  const auto take_facts = [](Turn& turn) {
+    const PrimaryFacts primary = turn.result(step::kDescribePrimary);
+    backup_of(turn).aim.system_id = primary.system_id;
+    backup_of(turn).needs_restart = primary.archive_mode != "on";
+  };
+  return {act("members", note_members_for_setup),
+          act("configuration",
+              [](Turn& turn) {
+                configuration_with_backups(turn);
+                backup_of(turn).is_first = turn.dynamic().backup.stanza.empty();
+              }),
+          ask(step::kDescribePrimary, kThePrimary).then(take_facts).when(std::not_fn(only_prepares)),
+          act("standby-cluster", describe_site).when(only_prepares)};
 }
 
 void tell_changes(const Turn& turn, const Options& former, const Options& options) {
@@ -148,7 +171,7 @@ Rows prepare_repository() {
   // Members that join later get the file without the operator.
   const auto allowance = [](const Turn&) { return Texts{{"plain_http", "allowed"}}; };
   const auto is_allowed = [](const Turn& turn) { return backup_of(turn).allow_plain_http; };
-  return {act("members", note_running_members),
+  return {act("members", note_members_for_setup),
           note_backups("note-plain-http", allowance).when(is_allowed),
           ask(step::kDescribeBackupTool, kThePrimary, [](const Turn&) { return ToolQuestion{true}; }),
           make_options().when(is_named),
@@ -413,7 +436,7 @@ std::vector<Stage> stages() {
           {kOn, Phase::kConfigure, "turn archiving on", order("configure", "the store", turn_archiving_on), sets_up},
           {kOn, Phase::kRoll, "restart every member for that", restart_for_archiving(), needs_restart},
           {kOn, Phase::kClean, "remove the older backups, and their WAL", expire(), expires},
-          {kOn, Phase::kSurvey, "look at the repository", survey(), nullptr, true},
+          {kOn, Phase::kSurvey, "look at the repository", survey().when(std::not_fn(only_prepares)), nullptr, true},
           {kOn, Phase::kBackup, "take the backup, from a standby where possible", take(), takes},
           {kOn, Phase::kJudge, "see that it leads to the present", judge(), takes, true},
           {kOn, Phase::kSchedule, "begin a schedule", begin_schedule(), names_repository},
@@ -422,6 +445,8 @@ std::vector<Stage> stages() {
 
 void conclude(Turn& turn) {
   if (!sets_up(turn.operation)) return;
+  if (only_prepares(turn))
+    return turn.say("Backups are prepared. This site archives, and takes its first one, as soon as it has the primary");
   turn.say(turn.dynamic().backup.every.count() > 0
                ? "Backups are set up. `show-config` has their schedule, under matriarch.backup"
                : "Backups are set up. For a schedule, set matriarch.backup.every");

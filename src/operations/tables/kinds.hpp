@@ -13,6 +13,8 @@ Table rotation_table();
 Table store_move_table();
 Table import_table();
 Table renewal_table();
+Table site_move_table();
+Table site_follow_table();
 
 // "15.7" -> 150007; 0: no such version.
 std::int64_t version_number(const std::string& text);

@@ -44,8 +44,9 @@ std::string tables_in_markdown() {
       "# What each operation does\n\nPrinted by `matriarch operation tables`, from the tables that drive [long "
       "operations](../operations.md).\n"
       "A question mark means: only where it is needed.\n";
-  for (const Operation::Kind& kind : std::vector<Operation::Kind>{
-           RollingRestart(), Restore(), MajorUpgrade(), BackupRun(), Rotation(), Renewal(), StoreMove(), Import()}) {
+  for (const Operation::Kind& kind :
+       std::vector<Operation::Kind>{RollingRestart(), Restore(), MajorUpgrade(), BackupRun(), Rotation(), Renewal(),
+                                    StoreMove(), Import(), SiteMove(), SiteFollow()}) {
     const Operation operation(kind);
     const Table& table = table_of(operation);
     text += fmt::format("\n## {}\n\n", operation.name());

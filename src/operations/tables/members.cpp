@@ -3,14 +3,21 @@
 #include <boost/asio/ip/address.hpp>
 
 #include "model/json_merge.hpp"
+#include "model/other_site.hpp"
 #include "model/visible_text.hpp"
 #include "net/http_url.hpp"
 
 namespace matriarch::operations {
 
+std::string api_url_of(const model::Cluster& cluster, const std::string& member) {
+  if (const model::Member* found = cluster.find(model::MemberName(member))) return found->api_url;
+  const model::OtherSite other = model::other_site_in(cluster.configuration());
+  const model::ListedMember* listed = other.find(member);
+  return listed != nullptr ? listed->api_url : "";
+}
+
 bool has_private_api(const Turn& turn, const std::string& member) {
-  const model::Member* found = turn.member(member);
-  const auto url = net::parse_http_url(found != nullptr ? found->api_url : "", 8008);
+  const auto url = net::parse_http_url(api_url_of(turn.cluster(), member), 8008);
   boost::system::error_code is_a_name;
   return url &&
          (url->is_tls || url->host == "localhost" || boost::asio::ip::make_address(url->host, is_a_name).is_loopback());
@@ -36,6 +43,12 @@ const model::Member* serving_primary(const model::Cluster& cluster) {
   return leader != nullptr && leader->role == "primary" && leader->is_running() ? leader : nullptr;
 }
 
+const model::Member* serving_leader(const model::Cluster& cluster) {
+  if (!model::modes_of(cluster).standby_cluster) return serving_primary(cluster);
+  const model::Member* leader = cluster.leader_member();
+  return leader != nullptr && leader->role == "standby_leader" && leader->is_running() ? leader : nullptr;
+}
+
 Words whoever_leads(const Turn& turn) {
   const model::Member* leader = serving_primary(turn.cluster());
   return leader != nullptr ? Words{leader->name.text} : Words();
@@ -54,7 +67,9 @@ void note_present_members(Turn& turn) {
 
 void note_running_members(Turn& turn) {
   note_present_members(turn);
-  if (turn.operation.primary.empty()) throw Failed("this needs a running primary: see `status`");
+  if (!turn.operation.primary.empty()) return;
+  throw Failed(model::site_leads(turn.configuration()) ? "this needs a running primary: see `status`"
+                                                       : "this needs the primary, which is at the other site");
 }
 
 Rows call(std::string name, std::string_view whom, const std::function<Calls(const Turn&)>& calls) {

@@ -10,7 +10,9 @@ namespace matriarch::operations {
 Words present(const Turn& turn, Words names);
 // The holder of the leader key, if it runs as the primary; else null.
 const model::Member* serving_primary(const model::Cluster& cluster);
-// The name of that member, or none.
+// That, or the leader of a standby cluster whose server runs.
+const model::Member* serving_leader(const model::Cluster& cluster);
+// The name of the primary, or none.
 Words whoever_leads(const Turn& turn);
 
 inline constexpr Whom kEverybody{"all members", [](const Turn& turn) { return present(turn, turn.operation.all()); }};
@@ -28,6 +30,8 @@ void note_present_members(Turn& turn);
 // The same, and there must be a primary.
 void note_running_members(Turn& turn);
 
+// Of a member that has a key, or is one of the other site. Else empty.
+std::string api_url_of(const model::Cluster& cluster, const std::string& member);
 // Whether what is sent to that member's API is encrypted, or stays on this host.
 bool has_private_api(const Turn& turn, const std::string& member);
 // Throws Failed unless that holds for all of them. `command` is the one that takes --allow-plain-http.

@@ -281,9 +281,10 @@ void leave_out(const std::string& name, const Word& word, Turn& turn) {
 
 const Table& table_of(const Operation& operation) {
   // In the order of Operation::Kind.
-  static const std::array tables{checked(rolling_table()), checked(restore_table()),  checked(upgrade_table()),
-                                 checked(backup_table()),  checked(rotation_table()), checked(store_move_table()),
-                                 checked(import_table()),  checked(renewal_table())};
+  static const std::array tables{checked(rolling_table()),    checked(restore_table()),  checked(upgrade_table()),
+                                 checked(backup_table()),     checked(rotation_table()), checked(store_move_table()),
+                                 checked(import_table()),     checked(renewal_table()),  checked(site_move_table()),
+                                 checked(site_follow_table())};
   static_assert(std::tuple_size_v<decltype(tables)> == std::variant_size_v<Operation::Kind>);
   return tables.at(operation.kind.index());
 }

@@ -47,7 +47,11 @@ bool is_drained(const Turn& turn, const std::string& name) {
 // Why nothing may be restarted now. Who was there at the first look must be there still.
 std::string doubt(const Turn& turn, const Seen& seen) {
   const checks::MemberFacts* leader = leader_in(turn, seen);
-  if (leader == nullptr || !leader->live.runs_as_primary()) return "there is no primary that takes writes";
+  if (model::modes_of(turn.cluster()).standby_cluster) {
+    if (leader == nullptr || !leader->live.has_positions) return "there is no standby leader that runs";
+  } else if (leader == nullptr || !leader->live.runs_as_primary()) {
+    return "there is no primary that takes writes";
+  }
   for (const std::string& name : rolling_of(turn).seen) {
     if (find(seen, name) == nullptr) return name + " has not come back";
   }
@@ -59,7 +63,7 @@ std::string doubt(const Turn& turn, const Seen& seen) {
   }
   // What follows, a step or the operator's next command, goes by the store. A member writes there a moment later.
   for (const checks::MemberFacts& member : seen) {
-    const bool has_told = &member == leader ? serving_primary(turn.cluster()) != nullptr : member.stored.is_running();
+    const bool has_told = &member == leader ? serving_leader(turn.cluster()) != nullptr : member.stored.is_running();
     if (!has_told) return fmt::format("the store does not say yet that {} runs", member.name);
   }
   const bool is_synchronous = model::modes_of(turn.cluster()).synchronous != model::SynchronousMode::kOff;

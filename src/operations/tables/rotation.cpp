@@ -10,6 +10,7 @@
 #include <set>
 
 #include "model/json_text.hpp"
+#include "model/other_site.hpp"
 #include "operations/tables/kinds.hpp"
 #include "operations/tables/members.hpp"
 #include "setup/passwords.hpp"
@@ -47,12 +48,12 @@ bool may_send_secrets(const Turn& turn, const std::string& name) {
 }
 
 Rows look() {
-  return call("look", "all members", [](const Turn& turn) {
+  return call("look", "all members, also of the other site", [](const Turn& turn) {
     Calls calls;
-    for (const auto& entry : turn.cluster().members) {
-      if (!has(rotation_of(turn).without, entry.first.text))
-        calls[entry.first.text] = {"POST", "matriarch/logins", R"({"about":"passwords"})", kForLogins};
-    }
+    const Call call{"POST", "matriarch/logins", R"({"about":"passwords"})", kForLogins};
+    for (const auto& entry : turn.cluster().members) calls[entry.first.text] = call;
+    for (const model::ListedMember& one : model::other_site_in(turn.configuration()).members) calls[one.name] = call;
+    for (const std::string& name : rotation_of(turn).without) calls.erase(name);
     return calls;
   });
 }
@@ -139,7 +140,7 @@ Words obstacles(const Turn& turn) {
   return {found.begin(), found.end()};
 }
 
-// A second site or a backup tool would notice only at its next connection.
+// A standby of the operator or a backup tool would notice only at its next connection.
 void mind_other_streams(const Turn& turn) {
   const Rotation& rotation = rotation_of(turn);
   std::set<std::string> others;
@@ -147,7 +148,7 @@ void mind_other_streams(const Turn& turn) {
     for (const std::string& user : rotation.users) {
       for (const std::string& name : about(turn, member, user).streams) {
         const bool is_removed = turn.cluster().roster.has_removed(model::MemberName(name));
-        if (turn.member(name) == nullptr && !has(rotation.without, name) && !is_removed)
+        if (api_url_of(turn.cluster(), name).empty() && !has(rotation.without, name) && !is_removed)
           others.insert(fmt::format("'{}' as {}", name, user));
       }
     }
@@ -169,6 +170,13 @@ void check(Turn& turn) {
   const Words silent = note_logins(turn);
   const bool has_other_programs =
       std::ranges::any_of(turn.reports.by_member, [](const auto& one) { return one.second.status == kNotSupported; });
+  if (model::other_site_in(turn.configuration()).exists()) {
+    if (renews_all(turn))
+      throw Failed(
+          "the other site has the same secrets, and would be locked out. Part the two with `site forget`, renew the "
+          "secrets, and invite it anew");
+    if (!model::site_leads(turn.configuration())) throw Failed("run this at the site that has the primary");
+  }
   if (model::modes_of(turn.cluster()).standby_cluster)
     return leave_to_operator(turn, {"a standby cluster has the passwords of the cluster that it follows"},
                              !has_other_programs);

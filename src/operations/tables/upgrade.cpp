@@ -1,4 +1,5 @@
 // A major upgrade: in place by pg_upgrade --link, standbys included.
+#include "model/other_site.hpp"
 #include "operations/tables/downtime.hpp"
 #include "operations/tables/kinds.hpp"
 
@@ -130,6 +131,13 @@ void tell_findings(Turn& turn) {
   if (upgrade.has_backups) turn.say("`restore` will not reach a time before the upgrade.");
   Words slots = upgrade.old.slots;
   for (const std::string& name : turn.operation.all()) std::erase(slots, model::slot_name_of(model::MemberName(name)));
+  if (model::other_site_in(turn.configuration()).exists()) {
+    std::erase(slots, model::kSlotOfOtherSite);
+    turn.warn(fmt::format(
+        "the other site cannot follow until it has a new copy. Install PostgreSQL {} on its hosts now, and afterwards "
+        "run there: matriarch site follow",
+        upgrade.to));
+  }
   if (!slots.empty())
     turn.warn(fmt::format("whatever streams by these slots must begin anew afterwards: {}", fmt::join(slots, ", ")));
   if (upgrade.old.commit_timestamps == "on") turn.warn("the commit timestamps of earlier transactions are lost.");

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "model/other_site.hpp"
 #include "postgres/archive/wal_archive.hpp"
 #include "postgres/files/data_directory.hpp"
 #include "postgres/files/stand_ins.hpp"
@@ -298,7 +299,9 @@ asio::awaitable<void> consult_archive(std::shared_ptr<Site> site, model::Archive
   if (restore_command_of(*site).empty()) co_return;
   look_for_timelines(site, Milliseconds(500));
   bool is_to_be_read = false;
-  if (reading.patience.count() > 0 && site->archive_gate.is_shut_out)
+  if (site->archive_gate.is_shut_out && model::other_site_in(site->settings->dynamic.document).exists())
+    site->info("the archive of this site has nothing of the other one, and is not read");
+  else if (reading.patience.count() > 0 && site->archive_gate.is_shut_out)
     give_up_archive(*site, site->board.now().lsn, "its files may be of another timeline with the same number");
   else if (reading.patience.count() > 0)
     is_to_be_read = co_await archive_is_ahead(*site, reading.patience);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "model/json_fields.hpp"
+#include "model/other_site.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -51,8 +52,10 @@ bool is_shut_out_of_archive(const ArchiveReader& reader, const model::Cluster& c
   if (settings.tags.nostream()) return false;  // it has nothing else
   if (!reader.timeline.known()) return reader.is_shut_out;
   if (!settings.dynamic.standby_cluster) return reader.is_shut_out && !is_with_own_primary(reader, cluster);
+  // Each of two sites has its own archive, whose newest timeline may be one that this site has given up.
+  const bool has_other_site = model::other_site_in(settings.dynamic.document).exists();
   return follows_without_archive(settings.dynamic) &&
-         (may_be_on_namesake(reader, cluster) || replays_namesake(reader, cluster));
+         (has_other_site || may_be_on_namesake(reader, cluster) || replays_namesake(reader, cluster));
 }
 
 // By the document: with lock_commands the settings have the node's own command in that place.

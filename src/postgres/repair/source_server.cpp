@@ -148,6 +148,10 @@ asio::awaitable<model::Result<Remote>> ask_leader(Site& site, const ports::Sourc
   const auto identity = co_await (*connection)->query("IDENTIFY_SYSTEM", deadline);
   if (!identity || identity->empty() || identity->front().size() < 2)
     co_return tl::unexpected(identity ? std::string("no answer") : identity.error().what);
+  // Its timelines would look diverged, and the data here would be given up for one that it cannot follow.
+  const auto& own = site.board.now().system_id;
+  if (own && identity->front()[0] != own->text)
+    co_return tl::unexpected(std::string("it is another database system, as after a major upgrade"));
   Remote remote{.timeline = {to_number<std::uint32_t>(identity->front()[1].value_or("")).value_or(0)}};
   if (!remote.timeline.known()) co_return tl::unexpected(std::string("the leader does not tell its timeline"));
   if (remote.timeline < local || remote.timeline.value < 2) co_return remote;

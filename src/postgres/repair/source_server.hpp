@@ -36,7 +36,7 @@ struct Remote {
   bool has_history = false;  // asked for only where the comparison with `local` needs it
 };
 // The leader's timeline, and its history unless that timeline is the first or older than `local`. Needs only the
-// replication login. A server in recovery is refused.
+// replication login. A server in recovery is refused, and so is one of another system.
 asio::awaitable<model::Result<Remote>> ask_leader(Site& site, const ports::Source& leader, model::Timeline local,
                                                   Deadline deadline);
 

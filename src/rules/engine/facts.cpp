@@ -110,7 +110,7 @@ bool data_belongs_to_another_cluster(const Situation& s) {
   return expected && system_id_is_known(s) && *expected != *s.seen.postgres.system_id;
 }
 bool new_copy_is_asked(const Situation& s) {
-  return !unlocked(s) && !has_lock(s) && std::any_of(s.seen.wishes.begin(), s.seen.wishes.end(), [](const model::OperatorWish& wish) {
+  return !unlocked(s) && (!has_lock(s) || in_standby_cluster(s)) && std::any_of(s.seen.wishes.begin(), s.seen.wishes.end(), [](const model::OperatorWish& wish) {
     return wish.kind == model::OperatorWish::Kind::kReinitialize;
   });
 }

@@ -189,8 +189,9 @@ bool has_waited_for_wal(const Situation& s, model::Milliseconds patience) {
 bool cannot_go_on(const Situation& s) {
   constexpr model::Milliseconds kPatience{10'000}, kKeepsUp{20'000}, kBetweenCopies{60'000}, kBetweenVainCopies{1'800'000};
   const auto& node = s.seen.postgres;
-  const bool may_be_copied = s.seen.settings->postgresql.remove_data_directory_on_diverged_timelines && !is_kept_in_the_past(s) && !is_in_maintenance(s);
-  const bool lacks_wal = node.upstream_lacks_wal && node.upstream && cluster(s).is_led_by(node.upstream->name) && has_waited_for_wal(s, kPatience);
+  const bool may_be_copied = s.seen.settings->postgresql.remove_data_directory_on_diverged_timelines && !is_kept_in_the_past(s) && !is_in_maintenance(s) && !keeps_own_commits(s);
+  const bool follows_leader = node.upstream && (cluster(s).is_led_by(node.upstream->name) || copies_remote(s));
+  const bool lacks_wal = node.upstream_lacks_wal && follows_leader && has_waited_for_wal(s, kPatience);
   const bool kept_up = node.wal_came_at >= s.memory.standby.copied_at + kKeepsUp;
   const auto next_copy = s.memory.standby.copied_at + (kept_up ? kBetweenCopies : kBetweenVainCopies);
   const bool is_time = s.seen.now >= s.memory.starts.retry_at && s.seen.now >= next_copy;
@@ -198,6 +199,7 @@ bool cannot_go_on(const Situation& s) {
          node.replication_state != model::ReplicationState::kStreaming && is_same_as_leader(s) && is_my_turn_to_be_copied(s);
 }
 Plan copy_anew(const Situation& s) {
+  if (copies_remote(s)) return copy_of_remote(s, "a new copy, because the other site lacks the WAL that comes next here");
   const std::string name = fmt::format("a new copy, because {} lacks the WAL that comes next here", leader_name(s));
   return {.actions = {model::StartTask{{.kind = TaskKind::kReinitialize, .name = name, .source = clone_source(s)->name, .role = PostgresRole::kReplica}}}, .says = name};
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "model/other_site.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/tables.hpp"
 #include "rules/following/upstream.hpp"
@@ -30,6 +31,11 @@ bool can_be_rewound(const Situation& s) {
 std::string identity_of(const Reference& leader) { return fmt::format("{}@{}", leader.name(), leader.timeline); }
 
 bool needs_repair(const Situation& s) { return s.memory.comparison.state == RewindState::kNeeded && reference(s); }
+
+Timeline timeline_here(const Situation& s) {
+  if (const Timeline known = standby_timeline(s); known.known()) return known;
+  return s.seen.postgres.control ? timeline_of(*s.seen.postgres.control) : s.memory.standby.last_timeline;
+}
 
 bool may_try_again(const Situation& s) { return s.seen.now >= s.memory.starts.retry_at; }
 
@@ -124,8 +130,12 @@ bool rewind_failed_lately(const Situation& s) {
   return s.memory.comparison.state == RewindState::kFailed && leader && s.memory.comparison.with == identity_of(*leader) &&
          s.seen.now < s.memory.comparison.failed_rewind.again_at;
 }
+bool keeps_own_commits(const Situation& s) {
+  const Timeline kept = model::kept_timeline_in(s.seen.dynamic().document);
+  return in_standby_cluster(s) && kept.known() && timeline_here(s) <= kept;
+}
 bool repair_is_due(const Situation& s) {
-  return needs_repair(s) && (rewind_is_possible(s) || may_replace_diverged_data(s));
+  return needs_repair(s) && !keeps_own_commits(s) && (rewind_is_possible(s) || may_replace_diverged_data(s));
 }
 
 bool is_same_as_leader(const Situation& s) {
@@ -165,11 +175,6 @@ bool may_differ_unnoticed(const Situation& s) {
   const auto state = s.memory.comparison.state;
   const bool is_settled = state == RewindState::kCheck || state == RewindState::kNeeded || state == RewindState::kFailed;
   return s.seen.postgres.may_have_own_wal && is_standby(s) && !s.seen.postgres.is_starting() && !is_settled && reference(s) && !is_same_as_leader(s);
-}
-
-Timeline timeline_here(const Situation& s) {
-  if (const Timeline known = standby_timeline(s); known.known()) return known;
-  return s.seen.postgres.control ? timeline_of(*s.seen.postgres.control) : s.memory.standby.last_timeline;
 }
 
 // PostgreSQL itself refuses to stream from another timeline, but for that it has only the number. A leader that is still to be promoted gets a

@@ -30,6 +30,8 @@ std::optional<Reference> reference(const Situation& s);
 bool comparison_is_awaited(const Situation& s);
 bool recovery_is_needed(const Situation& s);     // the server died, and nothing else tells how far its WAL goes
 bool rewind_failed_lately(const Situation& s);   // from this leader
+// This cluster was demoted with commits that may be nowhere else, and nobody has said that they may go.
+bool keeps_own_commits(const Situation& s);
 bool repair_is_due(const Situation& s);          // diverged, and something can be done about it
 // Whether what it has is the leader's WAL decides if it may have a vote again. Streaming alone proves nothing: WAL of another timeline
 // with the same number is streamed too, until a record does not fit.

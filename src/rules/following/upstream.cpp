@@ -105,6 +105,14 @@ const Member* clone_source(const Situation& s) {
   return offers.empty() ? leader : offers[std::hash<MemberName>{}(me(s)) % offers.size()];
 }
 
+bool copies_remote(const Situation& s) { return in_standby_cluster(s) && holds_lease(s) && !may_write(s) && !remote_member(s).host.empty(); }
+
+Plan copy_of_remote(const Situation& s, const std::string& name) {
+  return {.actions = {model::StartTask{{.kind = model::TaskKind::kReinitialize, .name = name, .upstream = remote_member(s), .role = model::PostgresRole::kStandbyLeader}}},
+          .says = name,
+          .keep_lease = true};
+}
+
 bool same_connection(const Upstream& a, const Upstream& b) {
   if (a.host.empty() || b.host.empty()) return !a.name.empty() && a.name == b.name;  // known by name alone
   return a.host == b.host && a.port == b.port && a.slot == b.slot && a.restore_command == b.restore_command &&

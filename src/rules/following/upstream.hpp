@@ -28,4 +28,9 @@ struct Address { std::string host, port; };
 // "postgres://host:port/db" -> host (IPv6 without brackets) and port (5432 if missing). Nothing: no host.
 std::optional<Address> address_in(std::string_view conn_url);
 
+// This node leads a standby cluster that has a server to copy.
+bool copies_remote(const Situation& s);
+// Replaces its data, while it keeps the lock. REQUIRES: copies_remote.
+Plan copy_of_remote(const Situation& s, const std::string& name);
+
 }  // namespace matriarch::rules

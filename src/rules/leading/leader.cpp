@@ -10,6 +10,7 @@
 #include "rules/engine/requests.hpp"
 #include "rules/engine/tables.hpp"
 #include "rules/leading/failed_promotion.hpp"
+#include "rules/leading/other_site.hpp"
 #include "rules/leading/unfit.hpp"
 #include "rules/leading/failover_request.hpp"
 #include "rules/leading/history.hpp"
@@ -238,6 +239,8 @@ Table leader_table() {
       unfit_duty(),
       large_packets_duty(),
       lost_packets_duty(),
+      forget_sync_of_site_duty(),
+      end_consent_duty(),
   });
   for (const Rule& rule : standby_duties()) duties.push_back(rule);
   duties.insert(duties.end(), {
@@ -259,6 +262,7 @@ Table leader_table() {
               {"promoting-in-pause", promoting_in_pause, await_promotion_in_pause, "In pause, a promotion is under way: wait for its end."},
               {"promote-in-pause", asked_for_in_pause, hand_over, "In pause an operator asked for this node.", "promotion"},
               {"not-primary-in-pause", not_a_primary_in_pause, give_back_in_pause, "In pause the lock holder is not a primary: drop the lock."},
+              close_site_verdict(),
               unresponsive_verdict(),
               stalled_disk_verdict(),
               lost_packets_verdict(),

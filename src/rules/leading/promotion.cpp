@@ -11,6 +11,7 @@
 #include "rules/engine/requests.hpp"
 #include "rules/engine/tables.hpp"
 #include "rules/following/archive.hpp"
+#include "rules/leading/other_site.hpp"
 #include "rules/sync/record.hpp"
 #include "rules/sync/sync_names.hpp"
 #include "rules/sync/unconfirmed.hpp"
@@ -194,7 +195,9 @@ Table promotion_table() {
               {"guardian-never-armed", never_armed, give_back_unguarded, "The guardian refuses to watch this lease: give the lock back (S4)."},
               {"guardian-not-armed", not_armed, await_guardian, "The guardian does not watch this lease yet (S4)."},
               {"view-not-fresh", view_is_old, read_again, "The store was not read since the lease was won: read it again (S4)."},
+              stay_standby_for_other_site_verdict(),
               {"not-a-running-standby", not_a_standby, await_standby, "PostgreSQL does not run as a standby yet."},
+              lacks_wal_of_other_site_verdict(),
               {"no-longer-in-sync-set", left_the_sync_set, give_back_for<Reason::kOutsideSyncSet>, "This node left the synchronous set meanwhile: give the lock back (S10)."},
               {"votes-for-another-version", votes_are_for_another_version, give_back_for_votes, "The votes were counted for another version of /sync: give the lock back (S6)."},
               {"no-longer-allowed", tagged_nofailover, give_back_for<Reason::kNotAllowed>, "This node is tagged nofailover: give the lock back (S10)."},

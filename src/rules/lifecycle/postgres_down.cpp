@@ -14,6 +14,7 @@
 #include "rules/engine/tables.hpp"
 #include "rules/following/rewind.hpp"
 #include "rules/following/upstream.hpp"
+#include "rules/leading/other_site.hpp"
 #include "rules/modes/failsafe.hpp"
 #include "rules/modes/maintenance.hpp"
 #include "rules/sync/unconfirmed.hpp"
@@ -184,7 +185,7 @@ Plan with_recovery_judged(const Situation& s, Plan plan) {
 
 bool crashed_as_primary(const Situation& s) {
   return holds_lease(s) && was_primary(s) && s.seen.dynamic().primary_start_timeout.count() > 0 && !in_standby_cluster(s) &&
-         !own_wal_must_be_shared(s) && !may_be_older_copy(s);
+         !own_wal_must_be_shared(s) && !may_be_older_copy(s) && !is_superseded(s);
 }
 Plan start_in_place(const Situation& s) {
   Plan plan{.actions = {model::StartTask{{.kind = TaskKind::kStart, .name = "starting primary after failure",
@@ -203,7 +204,7 @@ Plan start_in_place(const Situation& s) {
 // A start as a standby would empty the unlogged tables. It serves to find the member with the newest data, and nobody else can have any.
 bool is_alone_with_unlogged_rows(const Situation& s) {
   const auto& node = s.seen.postgres;
-  if (!node.has_unlogged_rows || cluster_state(s) != "shut down" || node.has_recovery_signal || in_standby_cluster(s) || stays_down(s)) return false;
+  if (!node.has_unlogged_rows || cluster_state(s) != "shut down" || node.has_recovery_signal || in_standby_cluster(s) || stays_down(s) || is_superseded(s)) return false;
   const model::Cluster& all = cluster(s);
   const auto is_mine = [&](const auto& entry) { return entry.first == me(s) || all.roster.has_removed(entry.first); };
   const auto is_my_slot = [&](const std::string& slot) { return slot == model::slot_name_of(me(s)); };
@@ -338,6 +339,7 @@ Table postgres_down_table() {
                "The leader key carries our name from an earlier run: bind it to our session."},
               {"lock-before-start", may_lead_as_it_was, take_lock_while_down,
                "The only member has stopped cleanly as the primary, with rows in unlogged tables: take the lock before the start."},
+              stay_down_for_other_site_verdict(),
               {"start-as-it-was", leads_as_it_was, start_as_it_was, "That member holds the lock: start it as the primary, which keeps those rows."},
               {"give-way-after-crash", successor_is_ready, give_way,
                "The lock holder's server died and a standby has everything that was confirmed (or primary_start_timeout is 0): give way at once."},

@@ -34,7 +34,7 @@ std::string_view filter_against(const Situation& s, const model::RestartConditio
 
 // ---- reinitialize --------------------------------------------------------------------------------------------------
 
-bool reinitialize_is_impossible(const Situation& s) { return wish_of(s, Kind::kReinitialize) && (unlocked(s) || has_lock(s) || s.seen.is_leader()); }
+bool reinitialize_is_impossible(const Situation& s) { return wish_of(s, Kind::kReinitialize) && !copies_remote(s) && (unlocked(s) || has_lock(s) || s.seen.is_leader()); }
 Plan refuse_reinitialize(const Situation& s) {
   const char* reason = unlocked(s) ? "Cluster has no leader, can not reinitialize" : "I am the leader, can not reinitialize";
   return {.actions = {model::AnswerWish{wish_of(s, Kind::kReinitialize)->id, 503, reason}}, .says = reason, .keep_lease = holds_lease(s)};
@@ -42,6 +42,7 @@ Plan refuse_reinitialize(const Situation& s) {
 
 bool reinitialize_is_asked(const Situation& s) { return wish_of(s, Kind::kReinitialize) != nullptr; }
 Plan reinitialize(const Situation& s) {
+  if (copies_remote(s)) return copy_of_remote(s, "reinitialize");
   const OperatorWish& wish = *wish_of(s, Kind::kReinitialize);
   const model::Member* source = wish.from_leader ? nullptr : clone_source(s);
   return {.actions = {model::StartTask{{.kind = TaskKind::kReinitialize, .name = "reinitialize", .source = source ? source->name : cluster(s).leader->name,
@@ -175,8 +176,8 @@ Table wishes_table() {
       .about = "An operator asked this node for something that needs the server.",
       .verdicts =
           {
-              {"reinitialize-refused", reinitialize_is_impossible, refuse_reinitialize, "A leader, or a node without a leader to copy, is not reinitialized (S18)."},
-              {"reinitialize", reinitialize_is_asked, reinitialize, "Make a new copy of the leader."},
+              {"reinitialize-refused", reinitialize_is_impossible, refuse_reinitialize, "A primary, or a node without a leader to copy, is not reinitialized (S18)."},
+              {"reinitialize", reinitialize_is_asked, reinitialize, "Make a new copy of the leader; the leader of a standby cluster copies the remote server."},
               {"nothing-to-restart", nothing_to_restart, refuse_without_data, "There is no data directory: a restart is refused."},
               {"restart-refused", restart_is_filtered_out, refuse_restart, "The conditions the operator gave do not hold."},
               {"leave-sync-before-restart", must_leave_sync_first, leave_sync, "Commits wait for this standby: ask the primary for its release first."},

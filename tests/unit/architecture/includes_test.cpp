@@ -37,7 +37,7 @@ const std::map<std::string, Rooms> kMayInclude{
     {"settings", {"model"}},
     {"host", {"model", "settings", "system"}},
     {"setup", {"model", "settings", "host", "net", "system"}},
-    {"operations", {"model", "ports", "agent", "checks", "settings", "host", "setup", "net", "postgres", "system"}},
+    {"operations", {"model", "ports", "agent", "checks", "settings", "host", "setup", "store", "net", "postgres", "system"}},
     {"checks", {"model", "succession", "rules", "settings"}},
     {"routers", {"model", "ports", "settings", "host", "net", "system"}},
     {"ctl", {"routers", "model", "ports", "rules", "checks", "operations", "store", "peers", "settings", "host", "setup", "net", "system"}},

@@ -70,7 +70,9 @@ class PgBackRest final : public BackupTool {
     }
     if (was_upgraded) require_no_successor();
     if (!was_upgraded && own_file().is_ours) refuse_unknown_options();
-    const std::string failure = failure_of([&] { with_server({was_upgraded ? "stanza-upgrade" : "stanza-create"}); });
+    Words words{was_upgraded ? "stanza-upgrade" : "stanza-create"};
+    if (node_.settings.dynamic.standby_cluster) words.emplace_back("--no-online");
+    const std::string failure = failure_of([&] { with_server(words); });
     if (mentions(failure, "do not match the database"))
       throw Failed(fmt::format("the repository has another cluster under the name {}: choose another place or --stanza",
                                stanza_));

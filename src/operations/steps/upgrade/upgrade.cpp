@@ -24,6 +24,21 @@ fs::path programs_after(const fs::path& old_bin, const std::string& from, const 
 
 }  // namespace
 
+ServerFacts describe_server(const Login& login) {
+  auto facts = decode<ServerFacts>(json::parse(ask_one(login, R"(
+SELECT json_build_object('version', (current_setting('server_version_num')::int / 10000)::text, 'system_id', system_identifier::text,
+  'username', pg_get_userbyid(10), 'encoding', pg_encoding_to_char(encoding), 'lc_collate', datcollate, 'lc_ctype', datctype,
+  'wal_segsize', (pg_size_bytes(current_setting('wal_segment_size')) >> 20)::text, 'checksums', current_setting('data_checksums'),
+  'commit_timestamps', current_setting('track_commit_timestamp'),
+  'tablespaces', (SELECT coalesce(json_object_agg(oid, pg_tablespace_location(oid)), '{}') FROM pg_tablespace WHERE pg_tablespace_location(oid) ~ '^/'),
+  'slots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'physical' AND slot_name !~ '^matriarch_'),
+  'logical_slots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary))
+FROM pg_control_system(), pg_database WHERE datname = 'template0')"))
+                                       .as_object());
+  facts.edition = kEditionOfUpgrade;
+  return facts;
+}
+
 Upgrade::Upgrade(const Node& of, const UpgradeOrder& order)
     : node(of), old(order.old), from(old.version), to(order.to) {
   const auto known = order.bin_dirs.find(node.settings.name.text);

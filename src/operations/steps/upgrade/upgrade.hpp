@@ -10,6 +10,9 @@
 
 namespace matriarch::operations {
 
+// `login` is a superuser's.
+ServerFacts describe_server(const Login& login);
+
 struct Upgrade {
   Upgrade(const Node& of, const UpgradeOrder& order);
 

@@ -311,18 +311,7 @@ class UpgradeCheck {
 };
 
 ServerFacts describe_for_upgrade(const Node& node) {
-  auto facts = decode<ServerFacts>(json::parse(ask_one(node.login(), R"(
-SELECT json_build_object('version', (current_setting('server_version_num')::int / 10000)::text, 'system_id', system_identifier::text,
-  'username', pg_get_userbyid(10), 'encoding', pg_encoding_to_char(encoding), 'lc_collate', datcollate, 'lc_ctype', datctype,
-  'wal_segsize', (pg_size_bytes(current_setting('wal_segment_size')) >> 20)::text, 'checksums', current_setting('data_checksums'),
-  'commit_timestamps', current_setting('track_commit_timestamp'),
-  'tablespaces', (SELECT coalesce(json_object_agg(oid, pg_tablespace_location(oid)), '{}') FROM pg_tablespace WHERE pg_tablespace_location(oid) ~ '^/'),
-  'slots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'physical' AND slot_name !~ '^matriarch_'),
-  'logical_slots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary))
-FROM pg_control_system(), pg_database WHERE datname = 'template0')"))
-                                       .as_object());
-  facts.edition = kEditionOfUpgrade;
-  return facts;
+  return describe_server(node.login());
 }
 
 UpgradeCheckResult check_upgrade(const Node& node, const UpgradeOrder& order) {

@@ -41,8 +41,11 @@ void remove_present_state(const Upgrade& upgrade) {
 void take_base_backup(const Upgrade& upgrade, const fs::path& bin_dir, const ServerFacts& source, const Texts& places,
                       const fs::path& into) {
   const model::Settings& settings = upgrade.node.settings;
-  const auto login =
-      postgres::source_conninfo(settings, {.conn_url = upgrade.node.store.leader_url}, settings.postgresql.replication);
+  const auto& remote = settings.dynamic.standby_cluster;
+  const std::string url = remote && !upgrade.node.store.has_leader
+                              ? model::postgres_url(remote->host, remote->port, settings.postgresql.database)
+                              : upgrade.node.store.leader_url;
+  const auto login = postgres::source_conninfo(settings, {.conn_url = url}, settings.postgresql.replication);
   if (!login) throw Failed("there is no primary to copy from: see `status`");
   LocalSite local(upgrade.node);
   const postgres::HandedConninfo handed = must(local.finish(postgres::hand_to_tool(*local.site(), *login)));
@@ -77,6 +80,7 @@ void move_copy_in(const Upgrade& upgrade, const Texts& places, const fs::path& c
     }
     must(system::sync_path(copy / "pg_tblspc"));
   }
+  fs::remove(copy / "standby.signal");  // the source may be a standby
   must(system::write_atomically(data / "standby.signal", ""));
   // An earlier release has emptied the whole directory: then the primary's configuration is better than none.
   if (!fs::exists(data / "postgresql.auto.conf")) {

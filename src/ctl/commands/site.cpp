@@ -1,0 +1,152 @@
+// site move, follow and forget: a cluster and its other site.
+#include "ctl/asking/interrupt.hpp"
+#include "ctl/operations/console.hpp"
+#include "model/json_fields.hpp"
+#include "model/json_text.hpp"
+#include "operations/tables/site_pair.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+namespace json = boost::json;
+using namespace std::chrono_literals;
+
+// The operation belongs to the site that has the primary. From the other one, it is asked for by that site's API.
+class RemoteMove {
+ public:
+  RemoteMove(Context& context, Console& console, model::OtherSite other)
+      : context_(context), console_(console), other_(std::move(other)) {}
+
+  int run(bool is_dry_run, bool accepts_loss) {
+    const json::object body{{"kind", operations::kSiteMove}, {"dry_run", is_dry_run}, {"accept_loss", accepts_loss}};
+    json::object told = post("matriarch/operation", body);
+    const std::string id = model::text_at(told, "id");
+    while (model::text_at(told, "state") == "running" && model::object_at(told, "offers").empty()) {
+      told = post("matriarch/operation/follow", {{"from_line", model::value_at(told, "next_line")}});
+      if (model::text_at(told, "id") != id) throw Failure{"another operation has begun there: see `status`", 4};
+      for (const std::string& line : model::field_at<Words>(told, "lines")) console_.say(line);
+    }
+    console_.details()["operation"] = told;
+    if (const std::string failure = model::text_at(told, "failure"); !failure.empty()) throw Failure{failure};
+    if (model::text_at(told, "state") != "ended" || model::flag_at(told, "goes_back"))
+      throw Failure{"the primary has not moved: see `status` at the other site", 4};
+    return 0;
+  }
+
+ private:
+  // Whoever has answered is asked first the next time.
+  json::object post(const std::string& endpoint, const json::object& body) {
+    std::string silence;
+    for (std::size_t tried = 0; tried < other_.members.size(); ++tried) {
+      const model::ListedMember& member = other_.members.front();
+      const auto answer = context_.call({.api_url = member.api_url,
+                                         .method = "POST",
+                                         .endpoint = endpoint,
+                                         .body = model::write_json(body),
+                                         .timeout = 15s});
+      if (answer && answer->status < 300) return model::read_json_object(answer->body);
+      if (answer && answer->status != 503) throw Failure{fmt::format("{} refuses: {}", member.name, answer->body)};
+      silence += fmt::format("\n  {}: {}", member.name, describe(answer));
+      std::ranges::rotate(other_.members, other_.members.begin() + 1);
+    }
+    throw Failure{
+        "the other site does not answer:" + silence + "\n`status` shows which site leads, and what can be done", 4};
+  }
+
+  Context& context_;
+  Console& console_;
+  model::OtherSite other_;
+};
+
+int check_and_submit(Context& context, Console& console, Operation operation, bool force, const char* question) {
+  operation.is_dry_run = context.is_dry_run();
+  operation = console.check(std::move(operation));
+  if (operation.state != operations::State::kRunning) return console.exit_code(operation);
+  if (!force && !context.prompt().confirm(question)) throw Aborted{};
+  return console.exit_code(console.submit(std::move(operation)));
+}
+
+int move_primary(Context& context, Console& console, const OperationOptions& options, bool accepts_loss) {
+  const auto found = console.find(operations::kSiteMove);
+  if (found && found->state != operations::State::kEnded) return console.go_on(*found, options);
+  if (options.rollback) throw Failure{"no move is under way at this site"};
+  const json::object dynamic = context.read(context.cluster_name({}))->configuration();
+  const model::OtherSite other = model::other_site_in(dynamic);
+  if (!other.exists() || model::site_leads(dynamic)) {
+    return check_and_submit(context, console, Operation(operations::SiteMove{.may_lose_slots = accepts_loss}),
+                            options.force, "Move the primary to the other site?");
+  }
+  RemoteMove remote(context, console, other);
+  if (context.is_dry_run() || !options.force) remote.run(true, accepts_loss);
+  if (context.is_dry_run()) return 0;
+  if (!options.force && !context.prompt().confirm("Move the primary to this site?")) throw Aborted{};
+  say_on_interrupt("The move goes on. `status` shows how far it is.\n");
+  return remote.run(false, accepts_loss);
+}
+
+}  // namespace
+
+int run_site_move(Context& context, Words words) {
+  OperationOptions options;
+  bool accepts_loss = false;
+  Arguments arguments(context, "", "Move the primary to the other site, with every commit. Run it at either site");
+  arguments.flag("--rollback", options.rollback, "Call off a move that waits, at the site that had the primary")
+      .flag("--accept-loss", accepts_loss, "Go on although the other site lacks logical slots")
+      .flag("--force", options.force, "Do not ask");
+  arguments.parse(std::move(words));
+  Console console(context, context.cluster_name({}));
+  return console.carry_out([&] { return move_primary(context, console, options, accepts_loss); });
+}
+
+int run_site_follow(Context& context, Words words) {
+  OperationOptions options;
+  std::optional<std::string> bin_dir;
+  Arguments arguments(context, "",
+                      "Make this site follow the other one again. It says what only this site has, and discards that. "
+                      "After a major upgrade over there, it copies every member anew");
+  arguments.option("--bin-dir", bin_dir, "After a major upgrade: where the new programs are", "DIRECTORY")
+      .option("--without", options.without, "Go on without this member, which is lost; may be repeated", "NAME")
+      .flag("--force", options.force, "Do not ask");
+  arguments.parse(std::move(words));
+  if (bin_dir && !bin_dir->starts_with('/')) arguments.fail("--bin-dir is a whole path");
+  Console console(context, context.cluster_name({}));
+  return console.carry_out([&] {
+    const auto found = console.find(operations::kSiteFollow);
+    if (found && found->state != operations::State::kEnded) return console.go_on(*found, options);
+    operations::SiteFollow follow;
+    follow.bin_dir = bin_dir.value_or("");
+    return check_and_submit(context, console, Operation(follow), options.force,
+                            "Discard that, and follow the other site?");
+  });
+}
+
+int run_site_forget(Context& context, Words words) {
+  bool force = false;
+  Arguments arguments(context, "",
+                      "Stop looking after the other site, and keeping WAL for it. Nothing is changed there");
+  arguments.flag("--force", force, "Do not ask");
+  arguments.parse(std::move(words));
+  const std::string name = context.cluster_name({});
+  Console console(context, name);
+  return console.carry_out([&] {
+    console.require_free_lane();
+    const auto cluster = context.read(name);
+    const model::OtherSite other = model::other_site_in(cluster->configuration());
+    if (!other.exists()) return console.say("This cluster has no other site."), 0;
+    if (other.closed != model::Closed::kNo)
+      throw Failure{"this site is closed, and would open: first `site follow`, or `promote-cluster`"};
+    console.say("If the other site is promoted afterwards, this one will not learn of it.");
+    if (context.is_dry_run()) return 0;
+    if (!force && !context.prompt().confirm("Forget the other site?")) throw Aborted{};
+    CommandServices services(context, name);
+    const auto written =
+        context.wait(services.write_config(cluster, operations::without_other_site(cluster->configuration())));
+    if (!written) throw Failure{"the configuration was not changed: " + written.error().what};
+    console.say(
+        "The other site is forgotten. Its hosts have this cluster's secrets: `{matriarch} rotate-secrets` renews "
+        "them.");
+    return 0;
+  });
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,216 @@
+// A site follows the other one again. Of the same system, its agents rewind or copy its members once they may. After a
+// major upgrade over there, every member is held, and gets a new copy with the new programs.
+#include "operations/tables/downtime.hpp"
+#include "operations/tables/kinds.hpp"
+#include "operations/tables/site_pair.hpp"
+
+namespace matriarch::operations {
+namespace site_follow {
+namespace {
+
+using namespace std::chrono_literals;
+
+SiteFollow& follow_of(const Turn& turn) {
+  return turn.as<SiteFollow>();
+}
+
+bool has_other_system(const Operation& operation) {
+  return !std::get<SiteFollow>(operation.kind).system.system_id.empty();
+}
+
+bool has_same_system(const Operation& operation) {
+  return !has_other_system(operation);
+}
+
+// ---- the check ----
+
+void check_own_site(Turn& turn) {
+  const json::object dynamic = turn.configuration();
+  const model::OtherSite other = model::other_site_in(dynamic);
+  const auto remote = turn.dynamic().standby_cluster;
+  if (model::site_leads(dynamic))
+    throw Failed(other.exists() ? "this site leads. `site move` hands the primary over"
+                                : "this cluster follows no other: `demote-cluster` names one");
+  if (turn.dynamic().pause) throw Failed("this site is paused: resume it first");
+  SiteFollow& follow = follow_of(turn);
+  follow.source = remote ? Addresses{remote->host, remote->port} : addresses_of(other.members);
+  if (follow.source.hosts.empty()) throw Failed("standby_cluster names no host");
+  note_present_members(turn);
+  Operation& operation = turn.operation;
+  const model::Member* leader = turn.cluster().leader_member();
+  operation.primary = leader != nullptr ? leader->name.text : operation.all().front();
+  operation.without_primary = true;
+  const model::Timeline kept = model::kept_timeline_in(dynamic);
+  follow.may_have_own_commits =
+      leader == nullptr || leader->replication_state != "streaming" || (kept.known() && leader->timeline <= kept);
+}
+
+void find_primary(Turn& turn) {
+  const std::vector<SeenServer> servers = turn.result(step::kLookAtServers).others;
+  const auto primary = std::ranges::find(servers, true, &SeenServer::is_primary);
+  if (primary == servers.end()) {
+    Words seen;
+    for (const SeenServer& one : servers)
+      seen.push_back(fmt::format("{}: {}", one.address, one.failure.empty() ? "a standby" : one.failure));
+    throw Failed(fmt::format("the other site has no primary to follow:\n  {}", fmt::join(seen, "\n  ")));
+  }
+  follow_of(turn).timeline = primary->timeline;
+  if (primary->system_id == turn.cluster().initialize) return;
+  if (!model::other_site_in(turn.configuration()).exists())
+    turn.warn(primary->address + " is another database system: make sure that it is the one that you mean");
+  follow_of(turn).system.system_id = primary->system_id;
+}
+
+void note_programs(Turn& turn) {
+  SiteFollow& follow = follow_of(turn);
+  for (const auto& [name, found] : turn.results(step::kCheckCopyOfSite)) {
+    follow.system = found.source;
+    follow.to = found.source.version;
+    follow.old.version = found.own_version;
+    follow.bin_dirs[name] = found.bin_dirs;
+  }
+  turn.say(fmt::format(
+      "The other site runs another system, of PostgreSQL {}. The data of {} is deleted, and copied anew from there. "
+      "Until the first copy is complete, this site has none.",
+      follow.to, joined(turn.operation.all(), ", ")));
+}
+
+TrialOrder new_programs(const Turn& turn) {
+  TrialOrder order;
+  for (const auto& [name, programs] : follow_of(turn).bin_dirs) order.bin_dirs[name] = programs.at("new");
+  return order;
+}
+
+Rows tell_own_commits(OwnCommitsOrder (*order)(const Turn&)) {
+  return ask(step::kFindOwnCommits, kEverybody, order)
+      .then([](Turn& turn) { turn.say(own_commits_in_words(turn.results(step::kFindOwnCommits))); })
+      .when([](const Turn& turn) { return follow_of(turn).may_have_own_commits && has_same_system(turn.operation); });
+}
+
+Rows check() {
+  const auto copy_order = [](const Turn& turn) {
+    return CopyCheckOrder{follow_of(turn).source, follow_of(turn).bin_dir};
+  };
+  return {act("members", check_own_site),
+          ask(step::kLookAtServers, kThePrimary, [](const Turn& turn) { return follow_of(turn).source; })
+              .then(find_primary),
+          tell_own_commits([](const Turn& turn) {
+            return OwnCommitsOrder{follow_of(turn).source};
+          }).or_warn("it is not known which commits only this site has: "),
+          Rows{require_everybody(), ask(step::kCheckCopyOfSite, kEverybody, copy_order).then(note_programs),
+               try_servers(kEverybody, new_programs)}
+              .when([](const Turn& turn) { return has_other_system(turn.operation); })};
+}
+
+// ---- the same system ----
+
+json::object consent(const Turn& turn) {
+  const model::OtherSite other = model::other_site_in(turn.configuration());
+  json::object patch =
+      other.exists() ? patch_of_other_site({{"closed", nullptr}, {"promote_from", nullptr}}) : json::object();
+  json::object& section = patch["standby_cluster"].emplace_object();
+  if (other.exists()) section = section_to_follow(other.members);
+  section["keep_timeline"] = nullptr;
+  section["may_discard"] = true;
+  return patch;
+}
+
+void require_following(Turn& turn) {
+  if (model::site_leads(turn.configuration())) throw Failed("this site has been promoted meanwhile");
+}
+
+// Its key alone may be from before the change.
+Rows await_members() {
+  return look_at_members().then([](Turn& turn) {
+    Words behind;
+    for (const checks::MemberFacts& member : members_seen(turn)) {
+      if (!member.is_late_on_purpose() && !(member.live.streams() && member.live.timeline >= follow_of(turn).timeline))
+        behind.push_back(member.name);
+    }
+    if (behind.empty() && turn.cluster().leader) return;
+    require_following(turn);
+    turn.operation.doing = "waiting until these stream: " + joined(behind, ", ");
+    if (turn.reports.waited < 10min) return turn.look_again(250ms);
+    turn.operation.ending.exit_code = 4;
+    turn.end(fmt::format("{} after ten minutes. Their agents go on: see `status`", turn.operation.doing));
+  });
+}
+
+// ---- another system ----
+
+UpgradeOrder copy_order(const Turn& turn) {
+  const Operation& operation = turn.operation;
+  return {
+      UpgradeFacts(follow_of(turn)), kEditionOfUpgrade, operation.primary, operation.all(), operation.began, {}, false,
+      follow_of(turn).system};
+}
+
+void await_leader(Turn& turn) {
+  const model::Member* leader = turn.cluster().leader_member();
+  if (leader != nullptr && leader->replication_state == "streaming") return;
+  if (turn.reports.waited > 5min) throw Failed("the first copy does not stream: `why` tells what it waits for");
+  turn.look_again();
+}
+
+Rows enrol() {
+  return ask(step::kEnrolUpgraded, kThePrimary).or_warn("its backups will fail: ").when([](const Turn& turn) {
+    return !turn.dynamic().backup.stanza.empty();
+  });
+}
+
+std::vector<Stage> stages() {
+  constexpr Way kOn = Way::kForward;
+  const auto keep = [](const Turn& turn) { return OwnCommitsOrder{follow_of(turn).source, true}; };
+  const auto new_system = [](const Turn& turn) { return NewSystem{follow_of(turn).system.system_id}; };
+  return {{Way::kCheck, Phase::kCheck, "find the primary of the other site, and what only this one has", check()},
+          {kOn, Phase::kKeep, "keep the WAL that only this site has",
+           tell_own_commits(keep).or_warn("its WAL is not kept: "), has_same_system},
+          {kOn,
+           Phase::kConfigure,
+           "let the members discard what the other site lacks",
+           {act("still-follows", require_following), patch_configuration("follow", consent)}},
+          {kOn, Phase::kPause, "forbid a failover", forbid_failover(), has_other_system},
+          {kOn,
+           Phase::kHold,
+           "stop all servers, and take the members out of the cluster",
+           {ask(step::kStop, kEverybody, stop_order), hold_members()},
+           has_other_system},
+          {kOn,
+           Phase::kReset,
+           "tell the store of the new system",
+           {reset_store(new_system), end_pause()},
+           has_other_system},
+          {kOn, Phase::kEmpty, "copy {primary} from the other site",
+           ask(step::kCopyFromPrimary, kThePrimary, copy_order), has_other_system},
+          {kOn,
+           Phase::kStartPrimary,
+           "start {primary}",
+           {ask(step::kRelease, kThePrimary), act("await-leader", await_leader)},
+           has_other_system},
+          {kOn, Phase::kCopy, "copy the other members from it", ask(step::kCopyFromPrimary, kTheStandbys, copy_order),
+           has_other_system},
+          {kOn, Phase::kStartStandbys, "start them", ask(step::kRelease, kTheStandbys), has_other_system},
+          {kOn, Phase::kJudge, "wait until every member streams", await_members()},
+          {kOn, Phase::kEnrol, "tell this site's repository of the new system", enrol(), has_other_system},
+          {Way::kTurning, Phase::kLook, "there is none",
+           act("refuse", [](Turn&) { throw Failed("what is discarded cannot be brought back"); })}};
+}
+
+// Members that are held must not be left so.
+void on_failure(Turn& turn, const std::string& failure) {
+  if (has_other_system(turn.operation))
+    turn.stop(failure);
+  else
+    turn.end(failure);
+}
+
+}  // namespace
+}  // namespace site_follow
+
+Table site_follow_table() {
+  return {site_follow::stages(), site_follow::on_failure,
+          [](Turn& turn) { turn.say("Success: this site follows the other one."); },
+          [](const Operation&) { return std::string(kSiteFollow); }, [](const Operation&) { return false; }};
+}
+
+}  // namespace matriarch::operations

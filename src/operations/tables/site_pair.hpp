@@ -1,0 +1,36 @@
+// What two sites keep of each other in their configurations, and what follows from the state of both. Pure.
+#pragma once
+
+#include "model/other_site.hpp"
+#include "operations/model/site_steps.hpp"
+
+namespace matriarch::operations {
+
+// Also those that are away.
+std::vector<model::ListedMember> members_of_site(const model::Cluster& cluster);
+Addresses addresses_of(const std::vector<model::ListedMember>& members);
+// The section standby_cluster of a site that follows these members.
+json::object section_to_follow(const std::vector<model::ListedMember>& members);
+json::object patch_of_other_site(json::object fields);
+
+// The patch by which a cluster gets a second site, and the configuration with which that one begins.
+json::object patch_for_second_site(const std::string& id, const model::ListedMember& first_member);
+json::object configuration_of_second_site(model::Cluster first, const model::PostgresSettings& users);
+json::object without_other_site(json::object configuration);
+
+// The other site in its answer to GET /matriarch/cluster. Throws Failed if that is not the site that `own` names.
+model::Cluster read_other_site(const json::object& answer, const model::OtherSite& own);
+
+// The configuration that `own` is to have. `theirs` is null if the other site does not answer.
+json::object configuration_beside(const model::Cluster& own, const model::Cluster* theirs,
+                                  const model::PostgresSettings& users);
+// The keys that differ between the two, of those that a site takes from the one that leads.
+Words shared_keys_changed(const json::object& before, const json::object& after);
+
+// Empty if it could take over now.
+std::string why_site_cannot_lead(const model::Cluster& following, const model::Cluster& leading);
+
+// For the operator, from the answers of the members.
+std::string own_commits_in_words(const std::map<std::string, OwnCommits>& found);
+
+}  // namespace matriarch::operations

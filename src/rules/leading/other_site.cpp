@@ -1,0 +1,128 @@
+#include "rules/leading/other_site.hpp"
+
+#include "model/json_fields.hpp"
+#include "model/other_site.hpp"
+#include "rules/election/lock.hpp"
+#include "rules/engine/facts.hpp"
+#include "rules/engine/requests.hpp"
+#include "rules/following/rewind.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+using model::Closed;
+
+model::OtherSite other_site(const Situation& s) {
+  return model::other_site_in(s.seen.dynamic().document);
+}
+
+Closed closed(const Situation& s) {
+  return in_standby_cluster(s) ? Closed::kNo : other_site(s).closed;
+}
+
+bool must_ask_other_site(const Situation& s) {
+  return !s.seen.has_asked_other_site && !in_standby_cluster(s) && other_site(s).exists();
+}
+
+Plan stay_closed(const Situation& s) {
+  return {.says = closed(s) == Closed::kMoving       ? "no primary: it moves to the other site"
+                  : closed(s) == Closed::kSuperseded ? "no primary: the other site has been promoted"
+                                                     : "asking the other site whether it has been promoted",
+          .keep_lease = true};
+}
+
+bool primary_of_closed_site(const Situation& s) {
+  return closed(s) != Closed::kNo && !paused(s) && may_write(s);
+}
+Plan close_site(const Situation& s) {
+  Plan plan = stay_closed(s);
+  plan.actions = {model::StartTask{
+      {.kind = model::TaskKind::kDemote, .name = "closing this site", .demote = model::DemoteMode::kCluster}}};
+  return plan;
+}
+
+// During a move its control file has to go on saying where its WAL ends.
+bool server_stays_down(const Situation& s) {
+  return holds_lease(s) && (closed(s) == Closed::kMoving || must_ask_other_site(s));
+}
+
+bool server_stays_standby(const Situation& s) {
+  return closed(s) != Closed::kNo || must_ask_other_site(s);
+}
+
+bool lacks_wal_of_other_site(const Situation& s) {
+  return s.seen.postgres.lsn < other_site(s).promote_from && !was_asked_for(s);
+}
+Plan give_back_for_other_site(const Situation& s) {
+  return give_back(s, "this node lacks the last WAL from before the move");
+}
+
+// Until then the record tells who may be promoted if the demotion is taken back.
+bool sync_is_of_former_term(const Situation& s) {
+  const model::SyncKey& sync = cluster(s).sync;
+  return holds_lease(s) && in_standby_cluster(s) && sync.active() && sync.fenced.empty() &&
+         s.seen.postgres.replication_state == model::ReplicationState::kStreaming &&
+         standby_timeline(s) > std::max(cluster(s).timeline(), cluster(s).claimed_timeline) &&
+         !under_way(s, model::WriteKind::kSync);
+}
+Plan forget_sync(const Situation& s) {
+  return {.actions = {model::DeleteSync{cluster(s).sync.revision}}};
+}
+
+// The consent was for what the members had then.
+bool all_have_discarded(const Situation& s) {
+  const boost::json::object& document = s.seen.dynamic().document;
+  const auto follows = [&](const auto& entry) {
+    const model::Member& member = entry.second;
+    return member.tags.nostream() ||
+           (member.replication_state == "streaming" && member.timeline == standby_timeline(s));
+  };
+  return holds_lease(s) && model::flag_at(model::object_at(document, "standby_cluster"), "may_discard") &&
+         s.seen.postgres.replication_state == model::ReplicationState::kStreaming && is_same_as_leader(s) &&
+         std::ranges::all_of(cluster(s).members, follows) && cluster(s).configuration() == document &&
+         !under_way(s, model::WriteKind::kConfig);
+}
+Plan end_consent(const Situation& s) {
+  boost::json::object document = s.seen.dynamic().document;
+  document.at("standby_cluster").as_object().erase("may_discard");
+  return {.actions = {model::WriteConfig{.document = std::move(document),
+                                         .expected = cluster(s).config.value_or(model::ConfigKey()).revision}}};
+}
+
+}  // namespace
+
+bool is_superseded(const Situation& s) {
+  return closed(s) == Closed::kSuperseded;
+}
+
+Rule close_site_verdict() {
+  return {"close-site", primary_of_closed_site, close_site,
+          "The primary moves to the other site, or that has been promoted: stop, and keep the lock."};
+}
+
+Rule stay_down_for_other_site_verdict() {
+  return {"down-for-other-site", server_stays_down, stay_closed,
+          "The primary moves to the other site, or that has not been asked yet: start nothing."};
+}
+
+Rule stay_standby_for_other_site_verdict() {
+  return {"standby-for-other-site", server_stays_standby, stay_closed,
+          "This site is closed, or has not asked the other one yet: do not promote."};
+}
+
+Rule lacks_wal_of_other_site_verdict() {
+  return {"lacks-wal-of-move", lacks_wal_of_other_site, give_back_for_other_site,
+          "This node lacks WAL from before the primary moved: give the lock back."};
+}
+
+Rule end_consent_duty() {
+  return {"discarding-is-over", all_have_discarded, end_consent,
+          "Every member follows the other site again: none is copied anew by itself any more."};
+}
+
+Rule forget_sync_of_site_duty() {
+  return {"sync-of-former-term", sync_is_of_former_term, forget_sync,
+          "This standby cluster follows a later primary than its own: /sync says nothing any more."};
+}
+
+}  // namespace matriarch::rules

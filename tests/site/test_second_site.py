@@ -1,0 +1,138 @@
+"""The life of a second site, by docs/sites.md, with 50 ms between the two."""
+import re
+import time
+
+import pytest
+from day_two import FOR_OLDER_MINOR_VERSION, install, install_postgresql
+from manual import until
+from two_sites import TwoSites, causes, manual, promise, status
+
+[MOVE], [PROMOTE], [FOLLOW] = manual("Move the primary"), manual("Lose a site"), manual("Bring it back")
+
+
+def set_up_backups(hosts, name):
+    install(hosts, "pgbackrest", ("fetch-postgresql", "pgbackrest"), "usr/bin/pgbackrest")
+    hosts[0].type(f"install -d -o postgres /mnt/nfs/{name}; matriarch backup setup --repo /mnt/nfs/{name} --force")
+
+
+@pytest.fixture(scope="module")
+def sites(site):
+    both = TwoSites(site, before_second=lambda cluster: set_up_backups(cluster.hosts, "first"))
+    both.start_writers()
+    yield both
+    both.close()
+
+
+def test_each_site_shows_the_other(sites):
+    assert "the other site, led by db4, is" in promise(sites.first[0])["text"]
+    assert "at the other site. This one is" in promise(sites.second[0])["text"]
+    assert not causes(sites.first[0]) and not causes(sites.second[0]), sites.screens()
+
+
+def test_the_second_site_learns_what_changes_at_the_first(sites):
+    primary, standby = sites.settle(), sites.second[2]
+    primary.type("matriarch edit-config --force -p work_mem=9MB && matriarch hba add --force --first host all leaver all reject")
+    until(lambda: standby.ask("SHOW work_mem") == "9MB" and "leaver" in standby.ask("SELECT user_name FROM pg_hba_file_rules"), 15, "both arrive")
+    assert "change it there" in standby.type("matriarch edit-config --force -p work_mem=1MB 2>&1", may_fail=True)
+    before = standby.read("/etc/matriarch/main.yml")
+    primary.type("matriarch rotate-password --force")
+    assert standby.read("/etc/matriarch/main.yml") != before
+    primary.ask("SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
+    sites.settle()
+
+
+def test_the_second_site_is_ready_for_backups_before_it_leads(sites):
+    set_up_backups(sites.second, "second")
+    sites.settle()
+    assert {host.ask("SHOW archive_mode") for host in sites.second} == {"on"}
+    assert not causes(sites.second[0]), sites.screens()
+
+
+def test_a_promotion_beside_the_primary_is_refused(sites):
+    assert "--accept-loss" in sites.second[0].type(f"{PROMOTE} --force 2>&1", may_fail=True)
+    assert len(sites.primaries()) == 1
+
+
+def test_there_and_back(sites, record_property):
+    for asked, wanted in ((sites.first[0], sites.second), (sites.first[1], sites.first)):
+        sites.await_writes()
+        began = time.time()
+        assert "Success" in asked.type(MOVE, "y\n")
+        primary = sites.settle()
+        sites.await_writes()
+        record_property(f"seconds without a commit, to {primary.name}", round(sites.longest_stop_since(began), 2))
+        assert primary in wanted
+        sites.check(primary)
+        until(lambda: next(one for one in status(primary)["promises"] if one["name"] == "restore")["state"] == "kept", 90, sites.screens)
+
+
+def test_a_restore_to_a_time_before_two_moves(sites):
+    primary = sites.settle()
+    for writer in sites.writers:
+        writer.stop()
+    primary.type("matriarch backup now")
+    time.sleep(1.5)
+    rows, moment = primary.ask("SELECT count(*) FROM near"), primary.ask("SELECT clock_timestamp()")
+    for _ in range(2):
+        primary.ask("INSERT INTO near SELECT max(number) + 1 FROM near")
+        primary.type(MOVE, "y\n")
+        primary = sites.settle()
+    primary.type(f"matriarch restore --to '{moment}' --force --finish", limit_s=300)
+    sites.settle()
+    assert {host.ask("SELECT count(*) FROM near") for host in sites.hosts} == {rows}
+
+
+def test_the_first_site_is_lost_and_comes_back(sites):
+    primary = sites.settle()
+    primary.ask("CREATE TABLE fates (name text); INSERT INTO fates VALUES ('arrived')")
+    until(lambda: sites.second[2].ask("TABLE fates", may_fail=True) == "arrived", 10, "the row arrives")
+    sites.connect(False)
+    for _ in range(3):
+        primary.ask("INSERT INTO fates VALUES ('stranded')")
+    for host in sites.first:
+        host.cut_power()
+    sites.connect(True)
+    until(lambda: "promote-cluster" in str(causes(sites.second[0]).get("other_site_silent")), 30, sites.screens)
+    sites.second[0].type(PROMOTE, "y\n")
+    [promoted] = sites.primaries()
+    promoted.ask("INSERT INTO fates VALUES ('later')")
+
+    sites.power_on(sites.first)
+    until(lambda: "site_superseded" in causes(sites.first[0]) and "stranded" in primary.ask("TABLE fates", may_fail=True), 60, sites.screens)
+    assert sites.primaries() == [promoted]
+    assert not [host for host in sites.first if "ready to accept connections" in host.type("journalctl -b -q -u 'matriarch*'", quiet=True)]
+    until(lambda: "Leader" in sites.first[0].type("matriarch list"), 60, sites.screens)
+    said = sites.first[0].type(FOLLOW, "y\n", limit_s=300)
+    assert int(re.search(r"Only this site has (\d+) commits", said)[1]) >= 3 and "WAL is kept" in said
+    assert sites.settle() is promoted
+    assert {host.ask("SELECT string_agg(name, ' ' ORDER BY name) FROM fates") for host in sites.hosts} == {"arrived later"}
+
+
+def test_a_site_that_was_only_cut_off_closes_when_it_learns(sites):
+    stale = sites.settle()
+    sites.connect(False)
+    sites.first[0].type(PROMOTE, "y\n")
+    assert len(sites.primaries()) == 2
+    stale.type("matriarch switchover --force")
+    timelines = {host.ask("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)") for host in sites.primaries()}
+    assert len(timelines) == 2
+    sites.connect(True)
+    until(lambda: not set(sites.second) & set(sites.primaries()), 15, sites.screens)
+    sites.second[0].type(FOLLOW, "y\n", limit_s=300)
+    assert sites.settle() in sites.first
+
+
+def test_it_follows_a_major_upgrade(sites):
+    install_postgresql(sites.hosts, 17)
+    primary = sites.settle()
+    primary.ask(FOR_OLDER_MINOR_VERSION, quiet=True)
+    assert "run there: matriarch site follow" in primary.type("matriarch upgrade-major --to 17", "y\n", limit_s=400)
+    until(lambda: "site_cannot_follow" in causes(sites.second[0]), 30, sites.screens)
+    time.sleep(10)  # a rewind would have begun
+    assert {host.ask("SELECT count(*) FROM fates") for host in sites.second} == {"2"}
+    sites.second[0].type(FOLLOW, "y\n", limit_s=400)
+    sites.settle().type(MOVE, "y\n")
+    primary = sites.settle()
+    assert primary in sites.second and primary.ask("SHOW server_version").startswith("17")
+    assert {host.ask("SELECT count(*) FROM fates") for host in sites.hosts} == {"2"}
+    primary.type("matriarch backup now")
