@@ -4,6 +4,7 @@
 #include <array>
 #include <fmt/format.h>
 
+#include "model/discarding.hpp"
 #include "model/json_fields.hpp"
 #include "settings/locked_commands.hpp"
 #include "settings/own_section.hpp"
@@ -224,7 +225,7 @@ class Maker {
     read_postgresql(merged, is_node(), result_.settings, result_.complaints);
     result_.settings.postgresql.parameters = merge_parameters(local, shared);
     const model::DynamicSettings& dynamic = result_.settings.dynamic;
-    if (dynamic.standby_cluster && model::flag_at(model::object_at(dynamic.document, "standby_cluster"), "may_discard"))
+    if (dynamic.standby_cluster && model::may_discard(dynamic.document))
       result_.settings.postgresql.remove_data_directory_on_diverged_timelines = true;
   }
 

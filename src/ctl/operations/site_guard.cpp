@@ -64,8 +64,7 @@ std::optional<operations::SeenServers> SiteGuard::look() {
                                           operations::encode(other_));
   if (told) return operations::decode<operations::SeenServers>(*told);
   if (context_.strict())
-    context_.streams().err << "Warning: " << steps.primary
-                           << " runs an earlier program, and cannot look at the other site\n";
+    context_.out() << "Warning: " << steps.primary << " runs an earlier program, and cannot look at the other site\n";
   return std::nullopt;
 }
 

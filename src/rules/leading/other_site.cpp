@@ -1,6 +1,6 @@
 #include "rules/leading/other_site.hpp"
 
-#include "model/json_fields.hpp"
+#include "model/discarding.hpp"
 #include "model/other_site.hpp"
 #include "rules/election/lock.hpp"
 #include "rules/engine/facts.hpp"
@@ -71,22 +71,18 @@ Plan forget_sync(const Situation& s) {
 
 // The consent was for what the members had then.
 bool all_have_discarded(const Situation& s) {
-  const boost::json::object& document = s.seen.dynamic().document;
-  const auto follows = [&](const auto& entry) {
-    const model::Member& member = entry.second;
-    return member.tags.nostream() ||
-           (member.replication_state == "streaming" && member.timeline == standby_timeline(s));
+  const auto follows = [](const auto& entry) {
+    return entry.second.tags.nostream() || entry.second.replication_state == "streaming";
   };
-  return holds_lease(s) && model::flag_at(model::object_at(document, "standby_cluster"), "may_discard") &&
+  return holds_lease(s) && in_standby_cluster(s) && model::may_discard(s.seen.dynamic().document) &&
          s.seen.postgres.replication_state == model::ReplicationState::kStreaming && is_same_as_leader(s) &&
-         std::ranges::all_of(cluster(s).members, follows) && cluster(s).configuration() == document &&
+         std::ranges::all_of(cluster(s).members, follows) && cluster(s).configuration() == s.seen.dynamic().document &&
          !under_way(s, model::WriteKind::kConfig);
 }
 Plan end_consent(const Situation& s) {
-  boost::json::object document = s.seen.dynamic().document;
-  document.at("standby_cluster").as_object().erase("may_discard");
-  return {.actions = {model::WriteConfig{.document = std::move(document),
-                                         .expected = cluster(s).config.value_or(model::ConfigKey()).revision}}};
+  const model::ConfigKey config = cluster(s).config.value_or(model::ConfigKey());
+  return {.actions = {model::WriteConfig{.document = model::without_consent_to_discard(config.document),
+                                         .expected = config.revision}}};
 }
 
 }  // namespace

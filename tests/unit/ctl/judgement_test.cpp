@@ -306,7 +306,7 @@ TEST(StatusReport, OfAHealthyClusterIsShort) {
             "  writes   possible on pg-a (lease valid for 1.6 s more)\n"
             "  commits  not asked for: asynchronous, so a failover loses all that the new primary has not received\n"
             "  failover ready: pg-b (0 B behind), then pg-c (0 B behind); after the ttl of 30 s\n"
-            "  others   not asked for: consumers, subscriptions, ways_in, restore\n"
+            "  others   not asked for: consumers, subscriptions, ways_in, restore, sites\n"
             "  MEMBER  ROLE     STATE      BEHIND  NOTES\n"
             "  pg-a    primary  running    -\n"
             "  pg-b    replica  streaming  0 B\n"

@@ -26,10 +26,11 @@ Facts promising_everything() {
   return facts;
 }
 
-// Those that are not kept.
+// Those that are not kept. The cluster has one site, unless a test gives it another.
 std::string reservations(const Facts& facts) {
   std::string text;
   for (const Statement& one : judge(facts, "matriarch").promises) {
+    if (one.promise->name == "sites" && one.state == PromiseState::kNotAsked) continue;
     if (!one.is_kept()) text += fmt::format("{}{} {}", text.empty() ? "" : ", ", one.promise->name, to_text(one.state));
   }
   return text;
@@ -37,6 +38,21 @@ std::string reservations(const Facts& facts) {
 
 void probe_finds(Facts& facts, const char* name, const char* check) {
   member(facts, name).live.probes[check] = {{.says = "has trouble"}};
+}
+
+TEST(Promises, TheOtherSiteIsPromisedOnlyWhileItIsSeenToFollow) {
+  const auto with = [](const std::optional<model::OtherSiteSeen>& seen) {
+    Facts facts = promising_everything();
+    model::ConfigKey config = facts.cluster.config.value_or(model::ConfigKey());
+    config.document["matriarch"].as_object()["other_site"] = object(R"({"id":"pair"})");
+    facts.cluster.config = config;
+    member(facts, "pg-a").live.inventory.other_site = seen;
+    return reservations(facts);
+  };
+  EXPECT_EQ(with(model::OtherSiteSeen{.bytes_behind = 0, .seconds_behind = 0}), "");
+  EXPECT_EQ(with(std::nullopt), "sites unknown");
+  EXPECT_EQ(with(model::OtherSiteSeen{.silence = "timeout", .bytes_behind = 0, .seconds_behind = 0}), "sites unknown");
+  EXPECT_EQ(with(model::OtherSiteSeen{.obstacle = "it is paused"}), "sites not kept");
 }
 
 TEST(Promises, AreStatedOnlyWhileTheirConditionsAreSeenToHold) {
