@@ -300,7 +300,7 @@ asio::awaitable<FinishedTask> Tasks::rewind(TaskRequest request) {
   world_.guardian.publish_writable(false);
   const ports::Source from = sources.front();
   auto rewound = co_await world_.postgres.rewind(from);
-  if (rewound) world_.journal.event("rewound", {{"from", from.name.text}});
+  if (rewound) world_.journal.event("rewound", {{"from", from.remote ? "the other site" : from.name.text}});
   auto finished = judged(request, rewound);
   finished.rewind_impossible = !rewound && rewound.error().impossible;
   if (finished.rewind_impossible && (settings_->postgresql.remove_data_directory_on_rewind_failure ||

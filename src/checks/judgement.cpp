@@ -71,7 +71,6 @@ std::vector<Consequence> make_consequences() {
       {"leader_without_member", away},
       {"leader_unreachable", {}, {"store_unreachable"}},
       {"leader_not_running", {"disk_trouble", "library_missing"}, {"site_superseded"}},
-      {"leader_in_recovery", {}, {"site_superseded"}},
       {"site_cut_off", {}, {"site_cannot_follow", "no_site_leads", "other_site_silent"}},
       {"site_unready", {}, {"site_cannot_follow", "site_superseded"}},
       {"diverged", {}, {"site_cannot_follow"}},

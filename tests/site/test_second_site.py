@@ -34,6 +34,9 @@ def test_the_second_site_learns_what_changes_at_the_first(sites):
     primary.type("matriarch edit-config --force -p work_mem=9MB && matriarch hba add --force --first host all leaver all reject")
     until(lambda: standby.ask("SHOW work_mem") == "9MB" and "leaver" in standby.ask("SELECT user_name FROM pg_hba_file_rules"), 15, "both arrive")
     assert "change it there" in standby.type("matriarch edit-config --force -p work_mem=1MB 2>&1", may_fail=True)
+    assert "change it there" in standby.type("matriarch hba add --force --first host all other all reject 2>&1", may_fail=True)
+    primary.type("matriarch hba add --force host all by_ldap 10.9.0.0/16 ldap ldapserver=x ldapbasedn=y ldapbinddn=z ldapbindpasswd=open-sesame")
+    until(lambda: "ldapbindpasswd=open-sesame" in standby.read("/var/lib/postgresql/15/main/pg_hba.conf"), 15, "the secret arrives")
     before = standby.read("/etc/matriarch/main.yml")
     primary.type("matriarch rotate-password --force")
     assert standby.read("/etc/matriarch/main.yml") != before
@@ -97,7 +100,10 @@ def test_the_first_site_is_lost_and_comes_back(sites):
     [promoted] = sites.primaries()
     promoted.ask("INSERT INTO fates VALUES ('later')")
 
-    sites.power_on(sites.first)
+    others = [host for host in sites.first if host is not primary]
+    sites.power_on(others)
+    until(lambda: f"--without {primary.name}" in others[0].type(f"{FOLLOW} --force --dry-run 2>&1", may_fail=True), 60, sites.screens)
+    sites.power_on([primary])
     until(lambda: "site_superseded" in causes(sites.first[0]) and "stranded" in primary.ask("TABLE fates", may_fail=True), 60, sites.screens)
     assert sites.primaries() == [promoted]
     assert not [host for host in sites.first if "ready to accept connections" in host.type("journalctl -b -q -u 'matriarch*'", quiet=True)]
@@ -116,9 +122,12 @@ def test_a_site_that_was_only_cut_off_closes_when_it_learns(sites):
     stale.type("matriarch switchover --force")
     timelines = {host.ask("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)") for host in sites.primaries()}
     assert len(timelines) == 2
+    stale.type("matriarch pause --wait")
+    [still] = set(sites.second) & set(sites.primaries())
+    still.ask("INSERT INTO fates VALUES ('astray')")
     sites.connect(True)
     until(lambda: not set(sites.second) & set(sites.primaries()), 15, sites.screens)
-    sites.second[0].type(FOLLOW, "y\n", limit_s=300)
+    assert "Only this site has" in sites.second[0].type(FOLLOW, "y\n", limit_s=300)
     assert sites.settle() in sites.first
 
 
@@ -136,3 +145,27 @@ def test_it_follows_a_major_upgrade(sites):
     assert primary in sites.second and primary.ask("SHOW server_version").startswith("17")
     assert {host.ask("SELECT count(*) FROM fates") for host in sites.hosts} == {"2"}
     primary.type("matriarch backup now")
+
+
+def test_commits_from_before_an_upgrade_of_the_other_site_are_kept(sites):
+    install_postgresql(sites.hosts, 18)
+    stale = sites.settle()
+    sites.connect(False)
+    stale.ask("INSERT INTO fates VALUES ('only in 17')")
+    sites.first[0].type(PROMOTE, "y\n")
+    sites.connect(True)
+    [primary] = until(lambda: len(found := sites.primaries()) == 1 and found, 15, sites.screens)
+    until(lambda: "Sync Standby" in primary.type("matriarch list"), 60, sites.screens)
+    primary.type("matriarch upgrade-major --to 18", "y\n", limit_s=400)
+    name, place = re.search(r"The former data of (\w+) is in (\S+)", sites.second[0].type(FOLLOW, "y\n", limit_s=400)).groups()
+    assert next(host for host in sites.second if host.name == name).type(f"grep -rl 'only in 17' {place}/base")
+    sites.settle()
+
+
+def test_a_site_is_forgotten(sites):
+    primary = sites.settle()
+    for host in sites.other_than(sites.site_of(primary)):
+        host.cut_power()
+    primary.type("matriarch site forget", "y\n")
+    until(lambda: "other_site" not in primary.ask("SELECT slot_name FROM pg_replication_slots") and not causes(primary), 90, sites.screens)
+    assert "--second-site" in primary.type(manual("Make one")[0])

@@ -70,6 +70,12 @@ Findings site_cannot_follow(const Look& look) {
 Findings site_is_unready(const Look& look, const model::OtherSiteSeen& seen) {
   constexpr double kMostSeconds = 10;
   if (!seen.silence.empty() || seen.leads == this_site_leads(look)) return {};
+  if (seen.leads && seen.leader.empty())
+    return {{.text = "the other site answers, but nobody leads there",
+             .next = Steps{
+                 {"see `status` at the other site"},
+                 Step::command("{matriarch} promote-cluster --accept-loss",
+                               "only if that site cannot be mended: commits that have not arrived here are lost")}}};
   const char* which = seen.leads ? "this site" : "the other site";
   const std::string lag = lag_of_site(seen);
   if (seen.obstacle.empty()) return finding_if(seen.seconds_behind > kMostSeconds, fmt::format("{} is {}", which, lag));
@@ -83,7 +89,8 @@ std::vector<Check> other_site_rows() {
   const Step follow = Step::command("{matriarch} site follow", "it first says what only this site has, and asks");
   return {
       {"both_sites_lead", Verdict::kSplit, "the other site's store", "Both sites take writes.",
-       Step{"the site that was promoted earlier stops by itself; if it is paused, resume it"},
+       Step{"the site that was promoted earlier stops as soon as one of its members reaches the other: keep clients "
+            "away from it, and mend the link"},
        of_other_site(both_sites_lead)},
       {"site_superseded", Verdict::kDown, "matriarch.other_site",
        "The other site has been promoted in this one's place.", follow, with_store(site_is_superseded)},
@@ -95,8 +102,8 @@ std::vector<Check> other_site_rows() {
        Step{"mend the link, or the other site", "if it is gone for good: {matriarch} site forget"},
        of_other_site(other_site_is_silent)},
       {"site_unready", Verdict::kWarn, "the leaders of both sites",
-       "The site that follows could not take over, or is 10 s behind.", Step{"see `status` at the site that follows"},
-       of_other_site(site_is_unready)},
+       "The site that follows could not take over, or is 10 s behind.",
+       Step{"mend that at the site that follows, where `status` and `why` tell more"}, of_other_site(site_is_unready)},
   };
 }
 

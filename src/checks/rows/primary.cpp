@@ -148,7 +148,8 @@ Findings leader_in_recovery(const Look& look) {
   const MemberFacts* leader = look.facts.leader();
   const bool is_standby_cluster = model::modes_of(look.facts.cluster).standby_cluster;
   if (leader == nullptr || leader->live.state != "running" || !leader->live.has_positions ||
-      leader->live.in_recovery == is_standby_cluster)
+      leader->live.in_recovery == is_standby_cluster ||
+      (!is_standby_cluster && !model::site_leads(look.facts.configuration())))
     return {};
   Findings findings = outage(look, is_standby_cluster ? "leads a standby cluster but is not in recovery"
                                                       : "holds the leader key but is in recovery");

@@ -214,7 +214,9 @@ int run_invite(Context& context, Words words) {
   arguments.flag("--second-site", is_second_site, "For the first host of a second site, which follows this one");
   arguments.parse(std::move(words));
   if (is_second_site && model::other_site_in(context.read(context.cluster_name({}))->configuration()).exists())
-    throw Failure{"this cluster has another site already. For one more member of that site, run `invite` there"};
+    throw Failure{
+        "this cluster has another site already. For one more member of that site, run `invite` there. If it is gone, "
+        "or never began: site forget"};
   Invited invited = context.is_dry_run() ? Invited() : ask_for_token(context);
   invited.is_second_site = is_second_site;
   // First, and as a comment: whoever pastes all that it prints may still add options.

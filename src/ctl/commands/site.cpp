@@ -1,5 +1,6 @@
 // site move, follow and forget: a cluster and its other site.
 #include "ctl/asking/interrupt.hpp"
+#include "ctl/configuring/config_write.hpp"
 #include "ctl/operations/console.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
@@ -105,7 +106,7 @@ int run_site_follow(Context& context, Words words) {
                       "Make this site follow the other one again. It says what only this site has, and discards that. "
                       "After a major upgrade over there, it copies every member anew");
   arguments.option("--bin-dir", bin_dir, "After a major upgrade: where the new programs are", "DIRECTORY")
-      .option("--without", options.without, "Go on without this member, which is lost; may be repeated", "NAME")
+      .option("--without", options.without, "Go on without this member, whatever only it has; may be repeated", "NAME")
       .flag("--force", options.force, "Do not ask");
   arguments.parse(std::move(words));
   if (bin_dir && !bin_dir->starts_with('/')) arguments.fail("--bin-dir is a whole path");
@@ -115,8 +116,9 @@ int run_site_follow(Context& context, Words words) {
     if (found && found->state != operations::State::kEnded) return console.go_on(*found, options);
     operations::SiteFollow follow;
     follow.bin_dir = bin_dir.value_or("");
+    follow.without = options.without;
     return check_and_submit(context, console, Operation(follow), options.force,
-                            "Discard that, and follow the other site?");
+                            "Discard whatever the other site lacks, and follow it?");
   });
 }
 
@@ -135,13 +137,12 @@ int run_site_forget(Context& context, Words words) {
     if (!other.exists()) return console.say("This cluster has no other site."), 0;
     if (other.closed != model::Closed::kNo)
       throw Failure{"this site is closed, and would open: first `site follow`, or `promote-cluster`"};
-    console.say("If the other site is promoted afterwards, this one will not learn of it.");
+    console.say(
+        "If the other site is promoted afterwards, this one will not learn of it. Stop its services, or `leave` "
+        "there.");
     if (context.is_dry_run()) return 0;
     if (!force && !context.prompt().confirm("Forget the other site?")) throw Aborted{};
-    CommandServices services(context, name);
-    const auto written =
-        context.wait(services.write_config(cluster, operations::without_other_site(cluster->configuration())));
-    if (!written) throw Failure{"the configuration was not changed: " + written.error().what};
+    write_configuration(context, name, *cluster, operations::without_other_site(cluster->configuration()));
     console.say(
         "The other site is forgotten. Its hosts have this cluster's secrets: `{matriarch} rotate-secrets` renews "
         "them.");

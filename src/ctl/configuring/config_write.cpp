@@ -82,12 +82,21 @@ std::string reasons_against(Context& context, const model::Cluster& cluster, con
   for (const auto& complaint : settings::refuse_change(config_key_of(cluster).document, wanted,
                                                        limits_in(context, cluster), context.settings().lock_commands))
     reasons.push_back(settings::to_sentence(complaint));
-  if (model::other_site_in(wanted).exists() && !model::site_leads(wanted)) {
-    for (const std::string& key : operations::shared_keys_changed(cluster.configuration(), wanted))
-      reasons.push_back(key + " comes from the site that has the primary: change it there, or in a node's own file");
-  }
   return fmt::format("{}", fmt::join(reasons, "\n"));
 }
+
+namespace {
+
+// The site that follows would undo it within a second.
+void require_own_keys(const model::Cluster& cluster, const json::object& wanted) {
+  if (!model::other_site_in(wanted).exists() || model::site_leads(wanted)) return;
+  if (const auto keys = operations::shared_keys_changed(cluster.configuration(), wanted); !keys.empty())
+    throw Failure{fmt::format(
+        "{} comes from the site that has the primary: change it there, or in a node's own file\nNothing was changed",
+        fmt::join(keys, ", "))};
+}
+
+}  // namespace
 
 void require_storable(const json::object& wanted) {
   if (!settings::can_be_stored(wanted)) throw Failure{std::string(settings::kCannotBeStored) + "\nNothing was changed"};
@@ -120,6 +129,7 @@ void write_configuration(Context& context, const std::string& cluster_name, cons
   const model::ConfigKey old = config_key_of(cluster);
   const auto real = model::with_real_values(wanted, old.document);
   if (!real) throw Failure{"Config modification aborted: " + real.error()};
+  require_own_keys(cluster, *real);
   const json::object ordered = in_old_order(*real, old.document);
   if (context.asks_member()) return write_through_member(context, cluster_name, old.document, ordered);
   const auto write_over = [&](model::Revision revision) {

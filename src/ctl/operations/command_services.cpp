@@ -99,6 +99,7 @@ model::Result<ports::Store*> CommandServices::next_store() {
 CommandServices::Answered CommandServices::call(std::string api_url, operations::Call call) {
   Call request{std::move(api_url), std::move(call.method), std::move(call.endpoint), std::move(call.body),
                call.timeout};
+  request.with_login = call.with_login;
   auto answer = co_await context_.begin_call(std::move(request));
   if (!answer) co_return tl::unexpected(describe(answer));
   co_return operations::Answer{answer->status, std::move(answer->body)};

@@ -135,7 +135,8 @@ std::string SiteGuard::loss_of_promotion() {
   if (other.closed == model::Closed::kSuperseded)
     return "the other site has been promoted, and its commits would be lost";
   if (other_site_says_it_leads(context_, other))
-    return "the other site has the primary. `site move` brings it here with every commit";
+    return "the other site answers, and has the primary or may get it back. While it has one, `site move` brings that "
+           "here with every commit";
   std::string loss;
   for (auto wait = context_.waiting(kForWalOnItsWay, model::Milliseconds(100)); wait.again();) {
     const auto seen = look();

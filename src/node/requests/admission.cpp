@@ -12,6 +12,7 @@
 #include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "model/json_text.hpp"
+#include "model/letter_case.hpp"
 #include "model/masks.hpp"
 #include "model/member_view.hpp"
 #include "node/stores/store_access.hpp"
@@ -225,10 +226,11 @@ asio::awaitable<model::Result<json::object>> Admission::note_second_site(
     model::Cluster cluster, setup::Place place, std::shared_ptr<const model::Settings> settings, bool is_dry_run) {
   const auto id = setup::make_password();
   if (!id || !cluster.config) co_return tl::unexpected(id ? "this cluster has no configuration" : id.error());
-  const json::object patch =
-      operations::patch_for_second_site("pair-" + id->substr(0, 12), as_listed(place, *settings));
+  const std::string name = "p" + model::lower(id->substr(0, 11));
+  const json::object patch = operations::patch_for_second_site(name, as_listed(place, *settings));
   std::vector<std::string> words{"edit-config", "--json", is_dry_run ? "--dry-run" : "--force"};
-  for (const char* path : {"matriarch.other_site", "slots.other_site"})
+  for (const std::string& path :
+       {std::string("matriarch.other_site"), "slots." + operations::slot_for_other_site(name)})
     words.push_back(fmt::format("--set={}={}", path, model::write_json(*model::find_by_path(patch, path))));
   model::merge_patch(cluster.config->document, patch);
   json::object dynamic = operations::configuration_of_second_site(cluster, settings->postgresql);

@@ -31,6 +31,7 @@ class AgentServices final : public operations::ServicesWithStore {
   Answered call(std::string api_url, operations::Call call) override {
     ctl::Call request{std::move(api_url), std::move(call.method), std::move(call.endpoint), std::move(call.body),
                       call.timeout};
+    request.with_login = call.with_login;
     auto calling = call_with(place_.of_calls, place_.configuration.settings(), std::move(request));
     co_return co_await boost::asio::co_spawn(place_.of_calls, std::move(calling), boost::asio::use_awaitable);
   }

@@ -4,7 +4,6 @@
 #include "model/json_merge.hpp"
 #include "model/json_text.hpp"
 #include "model/visible_text.hpp"
-#include "operations/tables/site_pair.hpp"
 
 namespace matriarch::operations {
 
@@ -13,7 +12,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr model::Milliseconds kBetweenLooks = 1s, kForOneMember = 1500ms;
+constexpr model::Milliseconds kBetweenLooks = 1s, kBetweenLooksOfStandby = 5s, kForOneMember = 1500ms;
 // Both sites may start at the same time, and a store needs a moment.
 constexpr model::Milliseconds kAsksBeforeOpening = 5s;
 constexpr std::size_t kMostPositions = 4096;
@@ -54,21 +53,24 @@ asio::awaitable<void> Liaison::run() {
     configuration_ = revision_of_configuration(own);
     const bool has_other_site = own && model::other_site_in(own->configuration()).exists();
     if (own && own->config && !has_other_site) note_asked();
-    if (has_other_site && (on_asked_ || own->is_unlocked() || own->is_led_by(services_->settings().name)))
+    model::Milliseconds pause = 1h;
+    if (has_other_site) {
       co_await look(own);
-    else
+      const bool is_in_charge = own->is_unlocked() || own->is_led_by(services_->settings().name);
+      pause = on_asked_ ? 200ms : is_in_charge ? kBetweenLooks : kBetweenLooksOfStandby;
+    } else {
       seen_.reset();
-    const model::Milliseconds pause = !has_other_site ? 1h : on_asked_ ? 200ms : kBetweenLooks;
+    }
     if (revision_of_configuration(services_->store().view()) == configuration_)
       co_await alarm_.sleep_until(services_->clock().now() + pause);
   }
 }
 
-asio::awaitable<View> Liaison::ask_other_site(model::OtherSite other) {
+asio::awaitable<View> Liaison::ask_other_site(model::OtherSite other, std::optional<Forgotten>& forgotten) {
   std::ranges::stable_partition(other.members, [&](const model::ListedMember& one) { return one.name == via_; });
   std::string silence = "it has no members";
   for (const model::ListedMember& member : other.members) {
-    Call call{.method = "GET", .endpoint = "matriarch/cluster", .timeout = kForOneMember};
+    Call call{.method = "GET", .endpoint = "matriarch/cluster", .timeout = kForOneMember, .with_login = true};
     const auto answer = co_await services_->call(member.api_url, std::move(call));
     try {
       if (!answer || answer->status != 200) throw Failed(answer ? model::on_one_line(answer->body) : answer.error());
@@ -76,6 +78,10 @@ asio::awaitable<View> Liaison::ask_other_site(model::OtherSite other) {
       via_ = member.name;
       heard_at_ = services_->clock().now();
       co_return std::make_shared<model::Cluster>(std::move(theirs));
+    } catch (const Forgotten& told) {
+      forgotten.emplace(told);
+      silence = fmt::format("{}: {}", member.name, told.what());
+      break;
     } catch (const Failed& failure) {
       silence = fmt::format("{}: {}", member.name, failure.what());
     }
@@ -85,23 +91,36 @@ asio::awaitable<View> Liaison::ask_other_site(model::OtherSite other) {
   co_return nullptr;
 }
 
-asio::awaitable<void> Liaison::look(View own) {
-  if (!first_asked_at_) first_asked_at_ = services_->clock().now();
-  const model::OtherSite other = model::other_site_in(own->configuration());
-  const View theirs = co_await ask_other_site(other);
-  json::object wanted = configuration_beside(*own, theirs.get(), services_->settings().postgresql);
+// If the write fails, the next look decides anew.
+asio::awaitable<bool> Liaison::configure(View own, json::object wanted) {
+  if (model::same_configuration(own->configuration(), wanted)) co_return false;
   const bool closes = model::site_leads(own->configuration()) && !model::site_leads(wanted);
-  if (!model::same_configuration(own->configuration(), wanted)) {
-    // If it fails, the next look decides anew.
-    const auto written = co_await services_->write_config(own, std::move(wanted));
-    if (written && closes) journal_.log(ports::Level::kWarning, "the other site has been promoted: this one closes");
-  }
-  if (closes) {
+  // Members may differ in what they have last heard, and in their files: they would undo each other's changes.
+  if (!closes && !own->is_led_by(services_->settings().name)) co_return false;
+  const auto written = co_await services_->write_config(own, std::move(wanted));
+  if (written && closes) journal_.log(ports::Level::kWarning, "the other site has been promoted: this one closes");
+  co_return written || closes;
+}
+
+asio::awaitable<void> Liaison::look(View own) {
+  // First what needs no answer: a new site is not there to give one before pg_hba lets it in.
+  json::object alone = configuration_beside(*own, nullptr, services_->settings().postgresql);
+  const bool has_changed = co_await configure(own, std::move(alone));
+  if (has_changed) co_return;
+  const model::Instant first_asked_at = first_asked_at_.value_or(services_->clock().now());
+  first_asked_at_ = first_asked_at;
+  model::OtherSite other = model::other_site_in(own->configuration());
+  std::optional<Forgotten> forgotten;
+  const View theirs = co_await ask_other_site(std::move(other), forgotten);
+  const model::PostgresSettings users = services_->settings().postgresql;
+  json::object wanted = forgotten ? configuration_once_forgotten(*own, *forgotten, users)
+                                  : configuration_beside(*own, theirs.get(), users);
+  const bool has_learnt = co_await configure(own, std::move(wanted));
+  if (has_learnt) {
     first_asked_at_.reset();
     co_return;
   }
-  if (theirs || services_->clock().now() > first_asked_at_.value_or(model::Instant()) + kAsksBeforeOpening)
-    note_asked();
+  if (theirs || services_->clock().now() > first_asked_at + kAsksBeforeOpening) note_asked();
   if (theirs) co_await measure(own, theirs);
 }
 

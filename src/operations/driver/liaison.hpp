@@ -1,5 +1,5 @@
-// A member's contact with the other site. Each member asks it once after its start. From then on the leader does, or
-// everybody while there is none, and brings the configuration up to date (tables/site_pair.hpp).
+// A member's contact with the other site, by which it brings the configuration up to date (tables/site_pair.hpp).
+// The leader asks every second. The others ask too, though seldom, since the leader alone may be cut off.
 #pragma once
 
 #include <deque>
@@ -7,6 +7,7 @@
 #include "agent/alarm.hpp"
 #include "model/other_site.hpp"
 #include "operations/driver/services.hpp"
+#include "operations/tables/site_pair.hpp"
 #include "ports/journal.hpp"
 
 namespace matriarch::operations {
@@ -20,12 +21,15 @@ class Liaison {
   // Never ends.
   boost::asio::awaitable<void> run();
   void note_change_of_store();
-  // Nothing: this member does not ask.
+  // Nothing: it has not asked yet, or there is no other site.
   std::optional<model::OtherSiteSeen> seen() const;
 
  private:
   boost::asio::awaitable<void> look(View own);
-  boost::asio::awaitable<View> ask_other_site(model::OtherSite other);
+  // Null: nobody has answered.
+  boost::asio::awaitable<View> ask_other_site(model::OtherSite other, std::optional<Forgotten>& forgotten);
+  // Returns whether `own` is out of date by that, or must not be acted on.
+  boost::asio::awaitable<bool> configure(View own, json::object wanted);
   boost::asio::awaitable<std::optional<model::Lsn>> position_of_leader(View site);
   boost::asio::awaitable<void> measure(View own, View theirs);
   void note_asked();

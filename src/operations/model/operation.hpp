@@ -182,10 +182,13 @@ BOOST_DESCRIBE_STRUCT(SiteMove, (),
 struct SiteFollow : UpgradeFacts {
   Addresses source;
   std::uint32_t timeline = 0;  // of the primary there
+  Words without;               // members that are not asked what only they have
+  bool had_primary = false;    // and has not followed since
   bool may_have_own_commits = false;
   ServerFacts system;  // of that primary, if it is another than this site's
 };
-BOOST_DESCRIBE_STRUCT(SiteFollow, (UpgradeFacts), (source, timeline, may_have_own_commits, system))
+BOOST_DESCRIBE_STRUCT(SiteFollow, (UpgradeFacts),
+                      (source, timeline, without, had_primary, may_have_own_commits, system))
 
 // A member's last answer to a request that changes something. Status 0: there was none.
 struct Answered {

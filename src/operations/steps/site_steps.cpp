@@ -16,6 +16,7 @@
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
+#include "postgres/formats/waldump.hpp"
 #include "postgres/repair/source_server.hpp"
 
 namespace matriarch::operations {
@@ -117,7 +118,9 @@ void count_commits(const Node& node, const model::HistoryLine& stretch, model::L
   const Scratch scratch;
   const Words command{node.bin_dir() / "pg_waldump", "--path=" + wal.string(), "--rmgr=Transaction",
                       fmt::format("--timeline={}", stretch.timeline), "--start=" + model::format_lsn(from)};
-  (void)failure_of([&] { run_into(scratch.path() / "records", command, {.environment = {"TZ=UTC"}}); });
+  const std::string complaint =
+      failure_of([&] { run_into(scratch.path() / "records", command, {.environment = {"TZ=UTC"}}); });
+  own.is_counted &= postgres::parse_end_of_wal(complaint).has_value();
   std::ifstream records(scratch.path() / "records");
   for (std::string line; std::getline(records, line);) {
     const auto commit = parse_mark(line, Mark::Kind::kCommit);
@@ -151,7 +154,7 @@ OwnCommits find_own_commits(const Node& node, const OwnCommitsOrder& order) {
   for (const model::HistoryLine& stretch : stretches) {
     if (stretch.lsn > from) count_commits(node, stretch, std::exchange(from, stretch.lsn), own);
   }
-  if (!order.keeps_wal || own.count == 0) return own;
+  if (!order.keeps_wal || (own.count == 0 && own.is_counted)) return own;
   if (const postgres::KeptWal kept = postgres::keep_wal(node.data(), *fork, end); kept.files > 0)
     own.kept_in = kept.directory;
   return own;

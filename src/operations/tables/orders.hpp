@@ -21,6 +21,7 @@ struct RunStep {
 struct Call {
   std::string method, endpoint, body = {};
   model::Milliseconds timeout{3'000};
+  bool with_login = false;  // also for a GET, whose answer then has no masks
 };
 using Calls = std::map<std::string, Call>;  // by member
 // Each call is made once, whatever comes of it.

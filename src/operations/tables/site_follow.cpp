@@ -37,12 +37,45 @@ void check_own_site(Turn& turn) {
   if (follow.source.hosts.empty()) throw Failed("standby_cluster names no host");
   note_present_members(turn);
   Operation& operation = turn.operation;
+  for (const std::string& name : follow.without) operation.members.erase(name);
+  if (operation.members.empty()) throw Failed("--without: no member would be left");
   const model::Member* leader = turn.cluster().leader_member();
-  operation.primary = leader != nullptr ? leader->name.text : operation.all().front();
+  const bool leader_takes_part = leader != nullptr && operation.members.contains(leader->name.text);
+  operation.primary = leader_takes_part ? leader->name.text : operation.all().front();
   operation.without_primary = true;
   const model::Timeline kept = model::kept_timeline_in(dynamic);
-  follow.may_have_own_commits =
-      leader == nullptr || leader->replication_state != "streaming" || (kept.known() && leader->timeline <= kept);
+  follow.had_primary = !remote || (kept.known() && (leader == nullptr || leader->timeline <= kept));
+  follow.may_have_own_commits = follow.had_primary || leader == nullptr || leader->replication_state != "streaming";
+}
+
+void require_all_that_may_have_commits(Turn& turn) {
+  for (const auto& lost : checks::lost_members(turn.cluster(), std::nullopt)) {
+    if (follow_of(turn).had_primary && !has(follow_of(turn).without, lost.name))
+      throw Failed(fmt::format(
+          "{0} is away, and may have commits that no other member has. Start it, or give them up with --without {0}",
+          lost.name));
+  }
+}
+
+Rows require_pair() {
+  const auto calls = [](const Turn& turn) {
+    Calls all;
+    for (const model::ListedMember& member : model::other_site_in(turn.configuration()).members)
+      all[member.name] = {.method = "GET", .endpoint = "matriarch/cluster"};
+    return all;
+  };
+  return call("look", "the other site", calls).then([](Turn& turn) {
+    for (const auto& entry : turn.reports.by_member) {
+      try {
+        if (entry.second.status == 200)
+          read_other_site(entry.second.result, model::other_site_in(turn.configuration()));
+      } catch (const Forgotten&) {
+        throw Failed(
+            "the other site has forgotten this one. Save what you need, `leave` on each host, and have it invited "
+            "anew");
+      }
+    }
+  });
 }
 
 void find_primary(Turn& turn) {
@@ -73,6 +106,11 @@ void note_programs(Turn& turn) {
       "The other site runs another system, of PostgreSQL {}. The data of {} is deleted, and copied anew from there. "
       "Until the first copy is complete, this site has none.",
       follow.to, joined(turn.operation.all(), ", ")));
+  if (follow.had_primary)
+    turn.warn(
+        fmt::format("this site may have commits that the other one lacks, and they cannot be counted any more. So the "
+                    "data of {} is kept aside, which needs room for both",
+                    turn.operation.primary));
 }
 
 TrialOrder new_programs(const Turn& turn) {
@@ -84,6 +122,10 @@ TrialOrder new_programs(const Turn& turn) {
 Rows tell_own_commits(OwnCommitsOrder (*order)(const Turn&)) {
   return ask(step::kFindOwnCommits, kEverybody, order)
       .then([](Turn& turn) { turn.say(own_commits_in_words(turn.results(step::kFindOwnCommits))); })
+      .otherwise([](Turn&, const std::string& failure) {
+        throw Failed(failure +
+                     "\nNothing was discarded. To give up whatever only that member has, name it with --without");
+      })
       .when([](const Turn& turn) { return follow_of(turn).may_have_own_commits && has_same_system(turn.operation); });
 }
 
@@ -92,11 +134,11 @@ Rows check() {
     return CopyCheckOrder{follow_of(turn).source, follow_of(turn).bin_dir};
   };
   return {act("members", check_own_site),
+          require_pair(),
+          act("everybody", require_all_that_may_have_commits),
           ask(step::kLookAtServers, kThePrimary, [](const Turn& turn) { return follow_of(turn).source; })
               .then(find_primary),
-          tell_own_commits([](const Turn& turn) {
-            return OwnCommitsOrder{follow_of(turn).source};
-          }).or_warn("it is not known which commits only this site has: "),
+          tell_own_commits([](const Turn& turn) { return OwnCommitsOrder{follow_of(turn).source}; }),
           Rows{require_everybody(), ask(step::kCheckCopyOfSite, kEverybody, copy_order).then(note_programs),
                try_servers(kEverybody, new_programs)}
               .when([](const Turn& turn) { return has_other_system(turn.operation); })};
@@ -109,7 +151,7 @@ json::object consent(const Turn& turn) {
   json::object patch =
       other.exists() ? patch_of_other_site({{"closed", nullptr}, {"promote_from", nullptr}}) : json::object();
   json::object& section = patch["standby_cluster"].emplace_object();
-  if (other.exists()) section = section_to_follow(other.members);
+  if (other.exists()) section = section_to_follow(other);
   section["keep_timeline"] = nullptr;
   section["may_discard"] = true;
   return patch;
@@ -124,7 +166,8 @@ Rows await_members() {
   return look_at_members().then([](Turn& turn) {
     Words behind;
     for (const checks::MemberFacts& member : members_seen(turn)) {
-      if (!member.is_late_on_purpose() && !(member.live.streams() && member.live.timeline >= follow_of(turn).timeline))
+      if (!has(follow_of(turn).without, member.name) && !member.is_late_on_purpose() &&
+          !(member.live.streams() && member.live.timeline >= follow_of(turn).timeline))
         behind.push_back(member.name);
     }
     if (behind.empty() && turn.cluster().leader) return;
@@ -145,6 +188,15 @@ UpgradeOrder copy_order(const Turn& turn) {
       follow_of(turn).system};
 }
 
+Rows keep_data_of_leader() {
+  return ask(step::kKeepUpgradedData, kThePrimary, copy_order)
+      .then([](Turn& turn) {
+        turn.say(fmt::format("The former data of {} is in {}", turn.operation.primary,
+                             turn.result(step::kKeepUpgradedData).kept_in));
+      })
+      .when([](const Turn& turn) { return follow_of(turn).had_primary; });
+}
+
 void await_leader(Turn& turn) {
   const model::Member* leader = turn.cluster().leader_member();
   if (leader != nullptr && leader->replication_state == "streaming") return;
@@ -163,8 +215,7 @@ std::vector<Stage> stages() {
   const auto keep = [](const Turn& turn) { return OwnCommitsOrder{follow_of(turn).source, true}; };
   const auto new_system = [](const Turn& turn) { return NewSystem{follow_of(turn).system.system_id}; };
   return {{Way::kCheck, Phase::kCheck, "find the primary of the other site, and what only this one has", check()},
-          {kOn, Phase::kKeep, "keep the WAL that only this site has",
-           tell_own_commits(keep).or_warn("its WAL is not kept: "), has_same_system},
+          {kOn, Phase::kKeep, "keep the WAL that only this site has", tell_own_commits(keep), has_same_system},
           {kOn,
            Phase::kConfigure,
            "let the members discard what the other site lacks",
@@ -175,6 +226,8 @@ std::vector<Stage> stages() {
            "stop all servers, and take the members out of the cluster",
            {ask(step::kStop, kEverybody, stop_order), hold_members()},
            has_other_system},
+          {kOn, Phase::kExchange, "keep the data of {primary} aside, if it may have commits of its own",
+           keep_data_of_leader(), has_other_system},
           {kOn,
            Phase::kReset,
            "tell the store of the new system",

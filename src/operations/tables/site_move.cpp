@@ -37,7 +37,8 @@ std::int64_t now_in_ms(const Turn& turn) {
 
 Calls each_gets(const Words& members, const std::string& endpoint) {
   Calls calls;
-  for (const std::string& name : members) calls[name] = {.method = "GET", .endpoint = endpoint, .timeout = kForAnswer};
+  for (const std::string& name : members)
+    calls[name] = {.method = "GET", .endpoint = endpoint, .timeout = kForAnswer, .with_login = true};
   return calls;
 }
 
@@ -165,7 +166,8 @@ void require_same_primary(const Turn& turn) {
 // A primary that is silent is not waited for: the site opens again, and replaces it.
 void require_answer(Turn& turn) {
   const Report& report = turn.reports.by_member.at(turn.operation.primary);
-  if (report.outcome != Report::Outcome::kDone) throw Failed(turn.operation.primary + ": " + first_line(report.text));
+  if (report.outcome == Report::Outcome::kUnderWay) throw Failed(turn.operation.primary + " does not answer");
+  if (report.outcome == Report::Outcome::kFailed) throw Failed(turn.operation.primary + ": " + first_line(report.text));
 }
 
 Rows ask_primary(std::string name, const char* endpoint) {
@@ -252,7 +254,7 @@ json::object following(const Turn& turn) {
   json::object patch = patch_of_other_site({{"closed", nullptr},
                                             {"term", std::max(other.term, move_of(turn).term + 1)},
                                             {"promote_from", model::format_lsn(after_checkpoint(turn))}});
-  json::object& section = patch["standby_cluster"].emplace_object() = section_to_follow(other.members);
+  json::object& section = patch["standby_cluster"].emplace_object() = section_to_follow(other);
   section["keep_timeline"] = move_of(turn).timeline;
   return patch;
 }

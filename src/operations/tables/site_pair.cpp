@@ -7,6 +7,7 @@
 #include "checks/words.hpp"
 #include "model/json_merge.hpp"
 #include "model/letter_case.hpp"
+#include "model/masks.hpp"
 #include "model/member_view.hpp"
 #include "operations/tables/members.hpp"
 #include "store/layout/public_view.hpp"
@@ -75,19 +76,30 @@ void take_shared_values(json::object& own, const json::object& theirs) {
   for (const auto& [path, value] : wanted) set_value(own, path, value);
 }
 
+// A site that does not accept our login shows masks in place of its secrets.
+void take_shared_values_without_masks(json::object& own, const json::object& theirs) {
+  json::object wanted = own;
+  take_shared_values(wanted, theirs);
+  if (auto real = model::with_real_values(std::move(wanted), own)) own = std::move(*real);
+}
+
 // ---- pg_hba ----
 
 bool is_our_line(const json::value& line) {
   return line.is_string() && std::string_view(line.get_string()).ends_with(kMarkOfLine);
 }
 
+std::string address_in_line(const std::string& host) {
+  boost::system::error_code is_a_name;
+  const bool is_v6 = boost::asio::ip::make_address(host, is_a_name).is_v6();
+  return is_a_name ? host : host + (is_v6 ? "/128" : "/32");
+}
+
 json::array lines_for(const std::set<std::string>& hosts, const model::PostgresSettings& users) {
   const std::set<std::string> others{users.superuser.username, users.rewind.value_or(users.superuser).username};
   json::array lines;
   for (const std::string& host : hosts) {
-    boost::system::error_code is_a_name;
-    const bool is_v6 = boost::asio::ip::make_address(host, is_a_name).is_v6();
-    const std::string from = is_a_name ? host : host + (is_v6 ? "/128" : "/32");
+    const std::string from = address_in_line(host);
     lines.emplace_back(
         fmt::format(R"(hostssl replication "{}" {} scram-sha-256{})", users.replication.username, from, kMarkOfLine));
     lines.emplace_back(fmt::format(R"(hostssl "{}" "{}" {} scram-sha-256{})", users.database,
@@ -96,7 +108,8 @@ json::array lines_for(const std::set<std::string>& hosts, const model::PostgresS
   return lines;
 }
 
-// The lines that `create` writes let the members of both sites in. A list without them gets lines for their hosts.
+// The lines that `create` writes let the members of both sites in. A list without them, or one that rejects somebody,
+// gets lines for their hosts.
 void let_sites_in(json::object& dynamic, const std::set<std::string>& hosts, const model::PostgresSettings& users) {
   json::object* shared = section_at(dynamic, "postgresql");
   if (shared == nullptr) return;
@@ -106,10 +119,27 @@ void let_sites_in(json::object& dynamic, const std::set<std::string>& hosts, con
     if (!entry.key().starts_with("pg_hba") || !entry.value().is_array() || entry.value().get_array().empty()) continue;
     const json::array& present = entry.value().get_array();
     const auto has_line = [&](std::string_view text) { return std::ranges::count(present, json::value(text)) > 0; };
-    const bool lets_in = has_line("hostssl all all all scram-sha-256") && has_line(for_replication);
+    const auto rejects = [](const json::value& line) { return mentions(model::comparison_text(line), "reject"); };
+    const bool lets_in = has_line("hostssl all all all scram-sha-256") && has_line(for_replication) &&
+                         std::ranges::none_of(present, rejects);
     json::array lines = lets_in ? json::array() : lines_for(hosts, users);
     std::ranges::remove_copy_if(present, std::back_inserter(lines), is_our_line);
     entry.value() = std::move(lines);
+  }
+}
+
+// The lines for this site's own hosts stay: the list may have come from the other site, and name no others.
+void shut_out(json::object& dynamic, const std::vector<model::ListedMember>& members) {
+  json::object* shared = section_at(dynamic, "postgresql");
+  if (shared == nullptr) return;
+  const auto is_for_them = [&](const json::value& line) {
+    return is_our_line(line) && std::ranges::any_of(members, [&](const model::ListedMember& member) {
+             return mentions(line.get_string(), " " + address_in_line(member.host) + " ");
+           });
+  };
+  for (auto& entry : *shared) {
+    json::array* lines = entry.key().starts_with("pg_hba") ? entry.value().if_array() : nullptr;
+    if (lines != nullptr) lines->erase(std::remove_if(lines->begin(), lines->end(), is_for_them), lines->end());
   }
 }
 
@@ -144,6 +174,15 @@ void learn(const model::Cluster& own, const model::Cluster& theirs, model::Other
   if (!model::modes_of(own).standby_cluster) other.closed = Closed::kSuperseded;
 }
 
+// In a pause no agent stops a server. The pause of an operation ends with that.
+void end_pause_of_second_primary(const model::Cluster& own, json::object& wanted) {
+  if (model::other_site_in(wanted).closed != Closed::kSuperseded || serving_primary(own) == nullptr ||
+      checks::read_operation(own.operation.document).is_under_way())
+    return;
+  wanted.erase("pause");
+  erase_keys(section_at(wanted, "matriarch"), {"pause"});
+}
+
 json::value written(const model::OtherSite& other) {
   json::object section = encode(other);
   if (other.closed == Closed::kNo) section.erase("closed");
@@ -175,10 +214,15 @@ Addresses addresses_of(const std::vector<model::ListedMember>& members) {
   return {joined(hosts, ","), joined(ports, ",")};
 }
 
-json::object section_to_follow(const std::vector<model::ListedMember>& members) {
+std::string slot_for_other_site(const std::string& id) {
+  return fmt::format("{}_{}", model::kSlotOfOtherSite, id);
+}
+
+json::object section_to_follow(const model::OtherSite& other) {
+  const std::vector<model::ListedMember>& members = other.members;
   const Addresses addresses = addresses_of(members);
   json::object section{
-      {"host", addresses.hosts}, {"port", addresses.ports}, {"primary_slot_name", model::kSlotOfOtherSite}};
+      {"host", addresses.hosts}, {"port", addresses.ports}, {"primary_slot_name", slot_for_other_site(other.id)}};
   if (!members.empty() && !mentions(addresses.ports, ",")) section["port"] = members.front().port;
   return section;
 }
@@ -193,7 +237,7 @@ json::object patch_for_second_site(const std::string& id, const model::ListedMem
   json::object patch =
       patch_of_other_site(site_pair::written({.id = id, .term = 1, .members = {first_member}}).as_object());
   // At the site that follows nobody reads it, and it would keep all WAL.
-  patch["slots"].emplace_object()[model::kSlotOfOtherSite] = {{"type", "physical"}, {"cluster_type", "primary"}};
+  patch["slots"].emplace_object()[slot_for_other_site(id)] = {{"type", "physical"}, {"cluster_type", "primary"}};
   return patch;
 }
 
@@ -204,7 +248,7 @@ json::object configuration_of_second_site(model::Cluster first, const model::Pos
   json::object own = theirs;
   erase_keys(&own, {"pause", "slots", "permanent_slots", "permanent_replication_slots", "synchronous_cross_site"});
   erase_keys(section_at(own, "matriarch"), {"pause", "maintenance", "migration", "routers", "import", "paused_primary",
-                                            "api_login_optional", "backup", "other_site"});
+                                            "api_login_optional", "backup", "other_site", "former_sites"});
   if (json::object* shared = section_at(own, "postgresql")) {
     erase_keys(shared, {"recovery_conf", "create_replica_methods", "from_backup"});
     for (const auto& entry : model::object_at(theirs, "postgresql")) {
@@ -215,21 +259,27 @@ json::object configuration_of_second_site(model::Cluster first, const model::Pos
   const model::OtherSite other{.id = model::other_site_in(theirs).id, .term = 2, .members = members_of_site(first)};
   model::merge_patch(own, patch_for_second_site(other.id, {}));
   own.at("matriarch").as_object()["other_site"] = site_pair::written(other);
-  own["standby_cluster"] = section_to_follow(other.members);
+  own["standby_cluster"] = section_to_follow(other);
   return own;
 }
 
 json::object without_other_site(json::object configuration) {
-  site_pair::let_sites_in(configuration, {}, {});
+  const model::OtherSite other = model::other_site_in(configuration);
+  if (model::site_leads(configuration))
+    site_pair::set_value(configuration, {"matriarch", "former_sites", other.id}, other.term);
+  site_pair::shut_out(configuration, other.members);
   site_pair::erase_keys(site_pair::section_at(configuration, "matriarch"), {"other_site"});
-  site_pair::erase_keys(site_pair::section_at(configuration, "slots"), {model::kSlotOfOtherSite});
+  site_pair::erase_keys(site_pair::section_at(configuration, "slots"), {slot_for_other_site(other.id).c_str()});
   return configuration;
 }
 
 model::Cluster read_other_site(const json::object& answer, const model::OtherSite& own) {
   auto theirs = store::layout::read_public_view(answer);
   if (!theirs || !theirs->config) throw Failed("it has no configuration yet");
-  if (model::other_site_in(theirs->configuration()).id != own.id) throw Failed("it has forgotten this site");
+  const json::object dynamic = theirs->configuration();
+  if (model::other_site_in(dynamic).id != own.id)
+    throw Forgotten(model::field_at<std::int64_t>(
+        model::object_at(model::object_at(dynamic, "matriarch"), "former_sites"), own.id));
   return std::move(*theirs);
 }
 
@@ -241,12 +291,21 @@ json::object configuration_beside(const model::Cluster& own, const model::Cluste
   if (theirs != nullptr) site_pair::learn(own, *theirs, other);
   wanted.at("matriarch").as_object()["other_site"] = site_pair::written(other);
   if (model::modes_of(own).standby_cluster && !other.members.empty())
-    model::merge_patch(wanted.at("standby_cluster").as_object(), section_to_follow(other.members));
+    model::merge_patch(wanted.at("standby_cluster").as_object(), section_to_follow(other));
   if (model::site_leads(wanted))
     site_pair::let_sites_in(wanted, site_pair::hosts_of_both(own, other), users);
   else if (theirs != nullptr && model::site_leads(theirs->configuration()))
-    site_pair::take_shared_values(wanted, theirs->configuration());
+    site_pair::take_shared_values_without_masks(wanted, theirs->configuration());
+  site_pair::end_pause_of_second_primary(own, wanted);
   return wanted;
+}
+
+json::object configuration_once_forgotten(model::Cluster own, const Forgotten& forgotten,
+                                          const model::PostgresSettings& users) {
+  const json::object dynamic = own.configuration();
+  if (own.config && model::site_leads(dynamic) && forgotten.term > model::other_site_in(dynamic).term)
+    model::merge_patch(own.config->document, patch_of_other_site({{"closed", name_of(model::Closed::kSuperseded)}}));
+  return configuration_beside(own, nullptr, users);
 }
 
 Words shared_keys_changed(const json::object& before, const json::object& after) {
@@ -272,6 +331,14 @@ std::string why_site_cannot_lead(const model::Cluster& following, const model::C
   if (!leader->is_running()) return fmt::format("the server of its leader {} does not run", leader->name);
   if (leader->replication_state != "streaming") return fmt::format("its leader {} does not stream", leader->name);
   if (leader->tags.nofailover()) return fmt::format("its leader {} may not be promoted", leader->name);
+  const auto confirms = [&](const auto& entry) {
+    return &entry.second != leader && entry.second.replication_state == "streaming" && !entry.second.tags.nosync();
+  };
+  const json::object dynamic = leading.configuration();
+  if (model::modes_of(dynamic).synchronous != model::SynchronousMode::kOff &&
+      model::to_boolean(model::value_at(dynamic, "synchronous_mode_strict")).value_or(false) &&
+      std::ranges::none_of(following.members, confirms))
+    return "in strict mode its commits would wait for a standby that it lacks";
   return {};
 }
 

@@ -1,7 +1,7 @@
 // A major upgrade: in place by pg_upgrade --link, standbys included.
-#include "model/other_site.hpp"
 #include "operations/tables/downtime.hpp"
 #include "operations/tables/kinds.hpp"
+#include "operations/tables/site_pair.hpp"
 
 namespace matriarch::operations {
 namespace upgrade {
@@ -131,8 +131,8 @@ void tell_findings(Turn& turn) {
   if (upgrade.has_backups) turn.say("`restore` will not reach a time before the upgrade.");
   Words slots = upgrade.old.slots;
   for (const std::string& name : turn.operation.all()) std::erase(slots, model::slot_name_of(model::MemberName(name)));
-  if (model::other_site_in(turn.configuration()).exists()) {
-    std::erase(slots, model::kSlotOfOtherSite);
+  if (const model::OtherSite other = model::other_site_in(turn.configuration()); other.exists()) {
+    std::erase(slots, slot_for_other_site(other.id));
     turn.warn(fmt::format(
         "the other site cannot follow until it has a new copy. Install PostgreSQL {} on its hosts now, and afterwards "
         "run there: matriarch site follow",

@@ -176,11 +176,14 @@ Plan become_standby_cluster(const Situation&) {
 bool leads_standby_cluster(const Situation& s) { return in_standby_cluster(s); }
 Plan lead_standby_cluster(const Situation& s) {
   const bool is_new = s.seen.postgres.role != PostgresRole::kStandbyLeader;
-  return {.says = is_new && as_leader(s).takeover ? "promoted self to a standby leader by acquiring session lock"
+  Plan plan{.says = is_new && as_leader(s).takeover ? "promoted self to a standby leader by acquiring session lock"
                   : is_new                        ? "promoted self to a standby leader because i had the session lock"
                            : fmt::format("no action. I am ({}), the standby leader with the lock", me(s)),
-          .is_calm = !is_new,
-          .keep_lease = true};
+            .is_calm = !is_new,
+            .keep_lease = true};
+  // That election says nothing of what a later promotion of this site loses.
+  if (!is_new && as_leader(s).takeover) plan.memory = remembering(s, [](Memory& memory) { as_leader(memory).takeover.reset(); });
+  return plan;
 }
 
 // ---- a normal cluster ----------------------------------------------------------------------------------------------

@@ -152,7 +152,7 @@ Plan bind_it(const Situation& s) {
 }
 
 bool successor_is_ready(const Situation& s) {
-  return prefers_to_give_way(s) && successors(s, false).answer == Successors::Answer::kYes;
+  return prefers_to_give_way(s) && !is_superseded(s) && successors(s, false).answer == Successors::Answer::kYes;
 }
 Plan give_way(const Situation& s) {
   return {.actions = {model::SetRole{PostgresRole::kDemoted},
@@ -164,7 +164,7 @@ Plan give_way(const Situation& s) {
           })};
 }
 bool successors_are_asked(const Situation& s) {
-  if (!prefers_to_give_way(s)) return false;
+  if (!prefers_to_give_way(s) || is_superseded(s)) return false;
   const auto answer = successors(s, false).answer;
   if (answer == Successors::Answer::kAsk) return true;
   return answer == Successors::Answer::kWait && s.seen.now < s.seen.peers_asked_at + kHandOverPatience;

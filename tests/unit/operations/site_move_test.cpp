@@ -4,6 +4,7 @@
 #include "model/authorship.hpp"
 #include "model/json_merge.hpp"
 #include "model/json_text.hpp"
+#include "model/masks.hpp"
 #include "model/member_view.hpp"
 #include "operations/driver/record.hpp"
 #include "operations/tables/next.hpp"
@@ -247,7 +248,7 @@ TEST(SitePair, TheLaterPromotionWinsWhicheverSiteAsksFirst) {
     let_ask(second, first);
     EXPECT_TRUE(second.may_write());
     EXPECT_FALSE(first.may_write());
-    first.configuration["standby_cluster"] = section_to_follow(members_of_site(second.view()));
+    first.configuration["standby_cluster"] = section_to_follow(model::other_site_in(first.configuration));
     let_ask(first, second);
   }
 }
@@ -268,8 +269,58 @@ TEST(SitePair, ANarrowedHbaGetsLinesForTheHostsOfBothSitesUntilTheyPart) {
   EXPECT_EQ(lines, *model::find_by_path(second.configuration, "postgresql.pg_hba"));
   EXPECT_THAT(json::serialize(lines),
               ::testing::ContainsRegex("replicator.* 10.0.0.1/32.*replicator.* 10.0.0.4/32.*reject"));
-  EXPECT_EQ(*model::find_by_path(without_other_site(first.configuration), "postgresql.pg_hba"),
-            json::parse(R"(["host all all all reject"])"));
+  EXPECT_THAT(json::serialize(without_other_site(first.configuration)),
+              ::testing::AllOf(::testing::HasSubstr("10.0.0.1/32"), ::testing::Not(::testing::HasSubstr("10.0.0.4"))));
+}
+
+TEST(SitePair, NoMaskTakesThePlaceOfASecret) {
+  auto [first, second] = two_sites(R"({"postgresql": {"pg_hba": ["host a a all ldap ldapbindpasswd=one"]}})");
+  model::merge_patch(
+      first.configuration,
+      json::parse(R"({"postgresql": {"pg_hba": ["host b b all ldap ldapbindpasswd=two"]}})").as_object());
+  ModelSite masked = first;
+  masked.configuration = model::with_masks(first.configuration);
+  let_ask(second, masked);
+  EXPECT_THAT(json::serialize(second.configuration), ::testing::HasSubstr("ldapbindpasswd=one"));
+  let_ask(second, first);
+  EXPECT_THAT(json::serialize(second.configuration), ::testing::HasSubstr("ldapbindpasswd=two"));
+}
+
+TEST(SitePair, APauseDoesNotKeepASecondPrimary) {
+  auto [first, second] = two_sites(R"({"pause": true})");
+  first.writes = true;
+  let_ask(first, second);
+  EXPECT_TRUE(model::modes_of(first.configuration).paused);
+  second.configuration.erase("standby_cluster");
+  let_ask(first, second);
+  EXPECT_FALSE(model::modes_of(first.configuration).paused);
+}
+
+bool opens_after_it_was_forgotten(bool by_promoted_site) {
+  auto [first, second] = two_sites("{}");
+  if (by_promoted_site) second.configuration.erase("standby_cluster");
+  second.configuration = without_other_site(second.configuration);
+  second.configuration.erase("standby_cluster");
+  try {
+    read_other_site(store::layout::public_view(second.view()), model::other_site_in(first.configuration));
+  } catch (const Forgotten& forgotten) {
+    first.configuration = configuration_once_forgotten(first.view(), forgotten, own_users());
+  }
+  return first.may_write();
+}
+
+TEST(SitePair, AForgottenSiteClosesOnlyIfTheOtherLedInItsPlace) {
+  EXPECT_FALSE(opens_after_it_was_forgotten(true));
+  EXPECT_TRUE(opens_after_it_was_forgotten(false));
+}
+
+TEST(SitePair, InStrictModeASingleMemberCannotTakeOver) {
+  const auto obstacle = [](const char* mode) {
+    const auto [first, second] = two_sites(mode);
+    return why_site_cannot_lead(second.view(), first.view());
+  };
+  EXPECT_EQ(obstacle(R"({"synchronous_mode": true})"), "");
+  EXPECT_NE(obstacle(R"({"synchronous_mode": true, "synchronous_mode_strict": true})"), "");
 }
 
 }  // namespace
