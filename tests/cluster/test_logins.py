@@ -236,6 +236,7 @@ def test_failover_rewind_and_copy_work_in_the_middle_of_a_rotation(build):
         old.kill_everything()
         new = herd.wait_leader(60, other_than=old, without=old)
         see(new, lambda: new.query("select count(*) from pg_stat_replication where state = 'streaming'") == [(1,)])
+        see(new, lambda: new.query("select pg_is_in_recovery()") == [(False,)])
         execute(new, "create table after_the_failover ()")
         assert f"{old.name}: " in run(herd, "rotate-password", "--force", code=1, node=new)
         old.start()

@@ -266,7 +266,7 @@ SESSION = [
     Step("remove, unaware", "remove site", "site\nYes\n"),
     Step("remove, another leader", "remove site", "site\nYes I am aware\nn9\n"),
     Step("demote-cluster to nowhere", "demote-cluster site --force"),
-    Step("demote-cluster, declined", "demote-cluster site --host 127.0.0.1 --port 5", "n\n"),
+    Step("demote-cluster, declined", "demote-cluster site --host 127.0.0.1 --port 5 --restore-command false", "n\n"),
     Step("promote-cluster, where nothing is to do", "promote-cluster site --force"),
 ]
 
@@ -330,7 +330,7 @@ class Intended(NamedTuple):
 NO_GROUPS = "there is no Citus yet, so no --group (docs/compatibility.md)"
 CLICK = "an interrupted question ends its own line first, as in newer versions of click, the library of Patroni's tool"
 OUR_COMMANDS = """backup checks clear commands config create doctor drain events generate hash-password hba import invite join leave maintenance member migrate
-operation report restore rolling-restart rotate-password rotate-secrets route rules status store tls upgrade-major upgrade-minor wait what-if why why-no-leader""".split()
+operation report restore rolling-restart rotate-password rotate-secrets route rules site status store tls upgrade-major upgrade-minor wait what-if why why-no-leader""".split()
 NO_TRACEBACK = "one line that says what is wrong; the exit code is Patroni's"
 
 INTENDED = (
@@ -350,7 +350,8 @@ INTENDED = (
     Intended(("help of pause",), "--group", "--dry-run\n--for\n--json\n--reason", NO_GROUPS + "; who paused, until when and why is ours"),
     Intended(("help of remove", "help of resume"), "--group", "--dry-run\n--force\n--json", NO_GROUPS + "; --dry-run, --force and --json are ours"),
     Intended(("help of reinit",), "--group", "--dry-run\n--json\n--no-wait\n--timeout", NO_GROUPS + "; the others are ours"),
-    Intended(("help of demote-cluster", "help of promote-cluster"), "", "--dry-run\n--json\n--timeout", "--dry-run, --json and --timeout are ours"),
+    Intended(("help of demote-cluster",), "", "--dry-run\n--json\n--timeout", "--dry-run, --json and --timeout are ours"),
+    Intended(("help of promote-cluster",), "", "--accept-loss\n--dry-run\n--json\n--timeout", "these are ours"),
     Intended(("unknown option",), r".*'--frobnicate'. Did you mean --format\?", ".*'--frobnicate'.", "nothing that is less alike than a typing error is proposed"),
 )
 

@@ -253,6 +253,10 @@ def test_its_leader_is_copied_anew_on_request(sites):
     before = leader.postmaster()
     done = sites.passive.ctl("reinit", sites.passive.scope, leader.name, "--force", timeout=90)
     assert done.returncode == 0 and "completed" in done.stdout, done.stdout + done.stderr
+    assert "may need a new copy too" in done.stdout
+    [replica] = sites.passive.replicas()
+    system.wait_until(lambda: upstream_of(leader) == sites.leader().host, 30, lambda: sites.upstreams())
+    assert sites.passive.ctl("reinit", sites.passive.scope, replica.name, "--force", timeout=90).returncode == 0
     sites.wait_healthy()
     assert leader.postmaster() != before
     wait_same_rows(sites)

@@ -156,15 +156,18 @@ def test_commits_from_before_an_upgrade_of_the_other_site_are_kept(sites):
     sites.connect(True)
     [primary] = until(lambda: len(found := sites.primaries()) == 1 and found, 15, sites.screens)
     until(lambda: "Sync Standby" in primary.type("matriarch list"), 60, sites.screens)
+    primary.ask(FOR_OLDER_MINOR_VERSION, quiet=True)
     primary.type("matriarch upgrade-major --to 18", "y\n", limit_s=400)
-    name, place = re.search(r"The former data of (\w+) is in (\S+)", sites.second[0].type(FOLLOW, "y\n", limit_s=400)).groups()
-    assert next(host for host in sites.second if host.name == name).type(f"grep -rl 'only in 17' {place}/base")
+    places = dict(re.findall(r"The former data of (\w+) is in (\S+)", sites.second[0].type(FOLLOW, "y\n", limit_s=400)))
+    assert len(places) == 3 and stale.type(f"grep -rl 'only in 17' {places[stale.name]}/base")
     sites.settle()
 
 
 def test_a_site_is_forgotten(sites):
     primary = sites.settle()
-    for host in sites.other_than(sites.site_of(primary)):
+    following = sites.other_than(sites.site_of(primary))
+    assert "Run this there first" in following[0].type("matriarch site forget --force 2>&1", may_fail=True)
+    for host in following:
         host.cut_power()
     primary.type("matriarch site forget", "y\n")
     until(lambda: "other_site" not in primary.ask("SELECT slot_name FROM pg_replication_slots") and not causes(primary), 90, sites.screens)

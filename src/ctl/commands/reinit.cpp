@@ -141,6 +141,8 @@ int reinitialize_members(Context& context, Tally& tally, const std::string& clus
   const auto members = select_members(context, *cluster, cluster_name, selection);
   if (!members.empty() && context.strict())
     fmt::print(context.out(), "Unless it comes from the backup, the copy has the primary's postgresql*.conf, and its files that the member lacks. The member's pg_hba.conf and other files stay.\n");
+  if (context.strict() && std::ranges::count(members, cluster->leader_member()) > 0 && cluster->members.size() > 1)
+    context.out() << "The copy of a standby leader begins with later WAL, so its members may need a new copy too. `status` names them.\n";
   if (!members.empty() && !tally.is_dry_run()) confirm_members(context, members, selection);
   std::vector<const Member*> started;
   Copies copies(context);

@@ -2,6 +2,7 @@
 #include "ctl/asking/interrupt.hpp"
 #include "ctl/configuring/config_write.hpp"
 #include "ctl/operations/console.hpp"
+#include "ctl/operations/site_guard.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "operations/tables/site_pair.hpp"
@@ -137,6 +138,10 @@ int run_site_forget(Context& context, Words words) {
     if (!other.exists()) return console.say("This cluster has no other site."), 0;
     if (other.closed != model::Closed::kNo)
       throw Failure{"this site is closed, and would open: first `site follow`, or `promote-cluster`"};
+    if (!model::site_leads(cluster->configuration()) && !is_forgotten_by(context, other))
+      throw Failure{
+          "the other site could not learn of a later promotion here. Run this there first, or, if that site is lost, "
+          "`promote-cluster` here"};
     console.say(
         "If the other site is promoted afterwards, this one will not learn of it. Stop its services, or `leave` "
         "there.");

@@ -28,13 +28,17 @@ bool is_promoted(const std::vector<SeenServer>& servers) {
   return std::ranges::any_of(servers, &SeenServer::is_primary);
 }
 
-// Its primary may be down for a moment, in a failover or a move.
-bool other_site_says_it_leads(Context& context, const model::OtherSite& other) {
+std::vector<CallResult> views_of(Context& context, const model::OtherSite& other) {
   std::vector<Call> calls;
   calls.reserve(other.members.size());
   for (const model::ListedMember& member : other.members)
     calls.push_back({.api_url = member.api_url, .endpoint = "matriarch/cluster", .timeout = kProbe});
-  return std::ranges::any_of(context.call_all(std::move(calls)), [&](const CallResult& answer) {
+  return context.call_all(std::move(calls));
+}
+
+// Its primary may be down for a moment, in a failover or a move.
+bool other_site_says_it_leads(Context& context, const model::OtherSite& other) {
+  return std::ranges::any_of(views_of(context, other), [&](const CallResult& answer) {
     try {
       return model::site_leads(operations::read_other_site(object_in(answer), other).configuration());
     } catch (const operations::Failed&) {
@@ -44,6 +48,17 @@ bool other_site_says_it_leads(Context& context, const model::OtherSite& other) {
 }
 
 }  // namespace
+
+bool is_forgotten_by(Context& context, const model::OtherSite& other) {
+  return std::ranges::any_of(views_of(context, other), [&](const CallResult& answer) {
+    try {
+      operations::read_other_site(object_in(answer), other);
+    } catch (const operations::Failed& failure) {
+      return dynamic_cast<const operations::Forgotten*>(&failure) != nullptr;
+    }
+    return false;
+  });
+}
 
 SiteGuard::SiteGuard(Context& context, std::string cluster, operations::Addresses other)
     : context_(context), cluster_(std::move(cluster)), other_(std::move(other)) {}

@@ -3,9 +3,13 @@
 #pragma once
 
 #include "ctl/routing/member_steps.hpp"
+#include "model/other_site.hpp"
 #include "operations/model/site_steps.hpp"
 
 namespace matriarch::ctl {
+
+// Whether a member there says so.
+bool is_forgotten_by(Context& context, const model::OtherSite& other);
 
 class SiteGuard {
  public:

@@ -101,7 +101,14 @@ model::ListedMember as_listed(const setup::Place& place, const model::Settings& 
 }
 
 // The address becomes a part of other nodes' configurations.
-std::optional<Answer> refuse_address(const std::string& address) {
+std::optional<Answer> refuse_address(const std::string& address, const model::Cluster* cluster) {
+  const model::OtherSite other =
+      cluster != nullptr ? model::other_site_in(cluster->configuration()) : model::OtherSite();
+  if (std::ranges::count(other.members, address, &model::ListedMember::host) > 0)
+    return rest::text(
+        409, fmt::format(
+                 "{} is a member of the other site. Remove it there, or, if that site is gone: matriarch site forget",
+                 address));
   if (host::is_host(address)) return std::nullopt;
   return rest::text(400, "this is no address or name of a host: choose one with --address");
 }
@@ -256,7 +263,7 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
                            .data_dir = model::text_at(guest, "data_dir"),
                            .bin_dir = model::text_at(guest, "bin_dir")};
   if (auto refused = refuse_name(place.name, cluster)) co_return *refused;
-  if (auto refused = refuse_address(place.address)) co_return *refused;
+  if (auto refused = refuse_address(place.address, cluster)) co_return *refused;
   if (auto refused = refuse_postgresql(guest, *snapshot)) co_return *refused;
   const bool is_second_site = model::flag_at(guest, "second_site");
   if (auto refused = is_second_site ? refuse_second_site(*settings, cluster) : std::nullopt) co_return *refused;

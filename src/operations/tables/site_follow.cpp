@@ -108,9 +108,8 @@ void note_programs(Turn& turn) {
       follow.to, joined(turn.operation.all(), ", ")));
   if (follow.had_primary)
     turn.warn(
-        fmt::format("this site may have commits that the other one lacks, and they cannot be counted any more. So the "
-                    "data of {} is kept aside, which needs room for both",
-                    turn.operation.primary));
+        "this site may have commits that the other one lacks, and they cannot be counted any more. So each member "
+        "keeps its data aside, and needs room for both");
 }
 
 TrialOrder new_programs(const Turn& turn) {
@@ -188,11 +187,12 @@ UpgradeOrder copy_order(const Turn& turn) {
       follow_of(turn).system};
 }
 
-Rows keep_data_of_leader() {
-  return ask(step::kKeepUpgradedData, kThePrimary, copy_order)
+// Whoever holds the leader key need not have the most.
+Rows keep_former_data() {
+  return ask(step::kKeepUpgradedData, kEverybody, copy_order)
       .then([](Turn& turn) {
-        turn.say(fmt::format("The former data of {} is in {}", turn.operation.primary,
-                             turn.result(step::kKeepUpgradedData).kept_in));
+        for (const auto& [name, data] : turn.results(step::kKeepUpgradedData))
+          turn.say(fmt::format("The former data of {} is in {}", name, data.kept_in));
       })
       .when([](const Turn& turn) { return follow_of(turn).had_primary; });
 }
@@ -226,8 +226,8 @@ std::vector<Stage> stages() {
            "stop all servers, and take the members out of the cluster",
            {ask(step::kStop, kEverybody, stop_order), hold_members()},
            has_other_system},
-          {kOn, Phase::kExchange, "keep the data of {primary} aside, if it may have commits of its own",
-           keep_data_of_leader(), has_other_system},
+          {kOn, Phase::kExchange, "keep the data aside, if it may have commits of its own", keep_former_data(),
+           has_other_system},
           {kOn,
            Phase::kReset,
            "tell the store of the new system",

@@ -280,6 +280,7 @@ model::Cluster read_other_site(const json::object& answer, const model::OtherSit
   if (model::other_site_in(dynamic).id != own.id)
     throw Forgotten(model::field_at<std::int64_t>(
         model::object_at(model::object_at(dynamic, "matriarch"), "former_sites"), own.id));
+  if ((model::other_site_in(dynamic).term + own.term) % 2 == 0) throw Failed("that address is of this site now");
   return std::move(*theirs);
 }
 

@@ -21,7 +21,8 @@ std::vector<std::string_view> failing(bool follows, const model::OtherSiteSeen& 
 
 TEST(OtherSite, ExactlyOneSiteIsToLead) {
   EXPECT_THAT(failing(false, {.leads = false}), ::testing::IsEmpty());
-  EXPECT_THAT(failing(true, {.leads = true}), ::testing::IsEmpty());
+  EXPECT_THAT(failing(true, {.leads = true, .leader = "a1"}), ::testing::IsEmpty());
+  EXPECT_THAT(failing(true, {.leads = true}), ::testing::ElementsAre("site_unready"));
   EXPECT_THAT(failing(false, {.leads = true}), ::testing::ElementsAre("both_sites_lead"));
   EXPECT_THAT(failing(true, {.leads = false}), ::testing::ElementsAre("no_site_leads"));
   EXPECT_THAT(failing(false, {.silence = "timeout", .leads = true}), ::testing::ElementsAre("other_site_silent"));

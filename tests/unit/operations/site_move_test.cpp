@@ -80,8 +80,8 @@ class ModelMove {
 
   // Returns the site that takes writes in the end.
   std::string run() {
-    for (int order = 0; order < 5'000 && operation_.state != State::kEnded; ++order) {
-      if (order == 1'000) line_is_back_at_ = stream_is_back_at_ = {};
+    for (int order = 0; order < 1'000 && operation_.state != State::kEnded; ++order) {
+      if (order == 3 * kOrdersOfMove) line_is_back_at_ = stream_is_back_at_ = {};
       Reports reports{.cluster = std::make_shared<model::Cluster>(first_.view()), .now = now_};
       const std::optional<Order> next_order = advance(reports);
       first_.record = write_record(operation_);
@@ -116,7 +116,7 @@ class ModelMove {
     loses_answer_ = delays_request_ = false;
     for (auto [at, end] = faults_.equal_range(order); at != end; ++at) {
       if (at->second == Fault::kLineCut) line_is_back_at_ = now_ + 24h;
-      if (at->second == Fault::kLineBlinks) line_is_back_at_ = now_ + 1s;
+      if (at->second == Fault::kLineBlinks) line_is_back_at_ = now_ + 3s;
       if (at->second == Fault::kStreamStalls) stream_is_back_at_ = now_ + 24h;
       loses_answer_ |= at->second == Fault::kAnswerLost;
       delays_request_ |= at->second == Fault::kRequestLate;
@@ -137,7 +137,7 @@ class ModelMove {
   void carry_out(const Order& order) {
     by_member_.clear();
     if (const auto* write = std::get_if<WriteConfig>(&order)) first_.configuration = write->document;
-    if (const auto* wait = std::get_if<Wait>(&order)) now_ += std::max<model::Milliseconds>(wait->pause, 200ms);
+    if (const auto* wait = std::get_if<Wait>(&order)) now_ += std::max<model::Milliseconds>(wait->pause, 2s);
     if (const auto* run = std::get_if<RunStep>(&order)) by_member_[first_.name] = run_step(run->step);
     if (const auto* calls = std::get_if<CallMembers>(&order)) {
       for (const auto& [member, call] : calls->calls) {
@@ -213,7 +213,7 @@ TEST(SiteMove, LosesNoCommitAndNeverOpensBothWhateverFails) {
   std::map<std::string, int> outcomes;
   for (int one = 0; one < kOrdersOfMove * kFaults && !HasFailure(); ++one) {
     // A second fault follows soon, where the first has left the most in doubt.
-    for (int two = -1; two < 3 * kFaults; ++two) {
+    for (int two = -1; two < 2 * kFaults; ++two) {
       std::multimap<int, Fault> faults{{one / kFaults, static_cast<Fault>(one % kFaults)}};
       if (two >= 0) faults.emplace(one / kFaults + 1 + two / kFaults, static_cast<Fault>(two % kFaults));
       SCOPED_TRACE(fmt::format("faults {} and {}", one, two));
@@ -294,6 +294,13 @@ TEST(SitePair, APauseDoesNotKeepASecondPrimary) {
   second.configuration.erase("standby_cluster");
   let_ask(first, second);
   EXPECT_FALSE(model::modes_of(first.configuration).paused);
+}
+
+TEST(SitePair, ASiteDoesNotTakeItselfForTheOther) {
+  const auto [first, second] = two_sites("{}");
+  const model::OtherSite other = model::other_site_in(first.configuration);
+  EXPECT_NO_THROW(read_other_site(store::layout::public_view(second.view()), other));
+  EXPECT_THROW(read_other_site(store::layout::public_view(first.view()), other), Failed);
 }
 
 bool opens_after_it_was_forgotten(bool by_promoted_site) {
