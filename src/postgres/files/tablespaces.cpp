@@ -156,7 +156,8 @@ struct TablespaceWatch::Shared {
       if (seen.inode != 0 && state == "tables") advance_stamps(data_directory, link);
       known[link] = seen.inode != 0 ? Known{seen.inode, 0} : Known{was.inode, std::min(was.misses + 1, 2)};
       std::error_code is_no_link;
-      known[link].location = std::filesystem::read_symlink(data_directory + "/pg_tblspc/" + link, is_no_link);
+      known[link].location =
+          std::filesystem::read_symlink(fmt::format("{}/pg_tblspc/{}", data_directory, link), is_no_link);
       text += fmt::format("{} {} {}\n", link, state, noted.inode);
       // Temporary files may fill one for a moment, and on any member.
       if (seen.has_tables && are_on_two_devices(data_directory, seen.directory))
