@@ -290,7 +290,7 @@ def test_a_demoted_site_keeps_what_the_other_was_promoted_without(sites):
     [(receiver,)] = sites.passive.leader().query("SELECT pid FROM pg_stat_wal_receiver")
     timeline = sites.leader().status()["timeline"]
     system.send([receiver], signal.SIGSTOP)
-    sites.leader().query("CREATE TABLE stranded AS SELECT 1")
+    sites.leader().query("CREATE TABLE stranded AS SELECT 1; TABLE stranded")
     # As demote-cluster leaves it if the stream stalls after its check.
     demoted.configure(standby_cluster=json.dumps(there | {"primary_slot_name": demoted.slot, "keep_timeline": timeline}))
     system.wait_until(demoted.standby_leader, 90, lambda: f"it is demoted{demoted.diagnosis}")
