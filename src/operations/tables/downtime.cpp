@@ -1,6 +1,7 @@
 #include "operations/tables/downtime.hpp"
 
 #include "model/held.hpp"
+#include "model/slots.hpp"
 
 namespace matriarch::operations {
 namespace downtime {
@@ -97,6 +98,23 @@ bool has_primary(const Operation& operation) {
 
 Words primary_or_all(const Turn& turn) {
   return has_primary(turn.operation) ? kThePrimary.pick(turn) : kEverybody.pick(turn);
+}
+
+Rows await_slot_copies() {
+  const auto all_have_them = [](const Turn& turn) {
+    const model::Cluster& cluster = turn.cluster();
+    const model::DynamicSettings dynamic = turn.dynamic();
+    if (serving_primary(cluster) == nullptr || dynamic.pause || !dynamic.use_slots) return true;
+    const auto is_unannounced = [&](const auto& slot) {
+      const auto definition = model::read_permanent_slot(slot.value());
+      return definition && definition->logical && !cluster.status.slots.contains(std::string(slot.key()));
+    };
+    const auto awaits_copy = [](const auto& member) {
+      return member.second.notes.copies_slots || !member.second.notes.lacks_slots.empty();
+    };
+    return std::ranges::none_of(dynamic.slots, is_unannounced) && std::ranges::none_of(cluster.members, awaits_copy);
+  };
+  return await("await-slot-copies", all_have_them, std::chrono::seconds(20));
 }
 
 Rows require_everybody() {

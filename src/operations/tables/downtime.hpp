@@ -7,6 +7,8 @@ namespace matriarch::operations {
 
 // For an operation that replaces the data of every member. REQUIRES: the members are noted.
 Rows require_everybody();
+// A standby restarts for its copy of a new logical slot, which would fail a check that asks its server.
+Rows await_slot_copies();
 // False once the operator has left the primary out with --without.
 bool has_primary(const Operation& operation);
 // Who may lead at the end of a way back: the primary, or all members if it was left out.

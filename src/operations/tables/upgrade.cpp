@@ -148,7 +148,8 @@ void tell_findings(Turn& turn) {
 }
 
 Rows check() {
-  return {act("members", note_running_members),
+  return {await_slot_copies(),
+          act("members", note_running_members),
           require_everybody(),
           ask(step::kDescribeForUpgrade, kEverybody).then(judge_versions),
           ask(step::kCheckUpgrade, kEverybody, upgrade_order).then(note_findings),
