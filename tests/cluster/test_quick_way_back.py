@@ -38,7 +38,7 @@ def pg_ctl(node, *words):
 @pytest.mark.smoke
 def test_a_fetch_that_hangs_is_ended_by_stop_and_by_a_rollback(cluster):
     rows, hanging = cluster.add_row(), cluster.work / "hanging"
-    with cluster.before_pgbackrest(f'[[ "$*" == *" restore" ]] && $real "$@" && (exec -a {hanging} sleep 600)'):
+    with cluster.before_pgbackrest(f'[[ "$*" == --stanza*" restore" ]] && $real "$@" && (exec -a {hanging} sleep 600)'):
         for words, ending in (("--force",), ("operation", "stop", "--now")), ((), ("restore", "--rollback")):
             command = cluster.until_step(4, "restore", "--to-name", "then", *words)
             system.wait_until(lambda: runs(hanging), 30, "the step hangs")
@@ -138,9 +138,8 @@ def test_after_the_loss_of_all_data_the_advice_brings_every_archived_row_back(up
     for node in upgradable.nodes:
         shutil.rmtree(node.data.rename(node.directory / "doomed"), ignore_errors=True)
     system.wait_until(lambda: not runs(f"postgres -D {upgradable.work}") and not upgradable.leader(), 150, "no server runs")
-    system.wait_until(lambda: "restore --to TIME" in upgradable.ctl("status").stdout, 20, lambda: upgradable.ctl("status").stdout)
-    last_time = upgradable.do("backup", "list").rpartition("to about ")[2].strip()
-    assert "has lost its files" in upgradable.do("restore", "--to", last_time, "--force", "--finish")
+    system.wait_until(lambda: "restore --to-end" in upgradable.ctl("status").stdout, 20, lambda: upgradable.ctl("status").stdout)
+    assert "has lost its files" in upgradable.do("restore", "--to-end", "--force", "--finish")
     upgradable.all_have(1001)
 
 

@@ -52,8 +52,8 @@ def test_a_reinit_goes_on_after_a_power_cut(cluster):
     standby = cluster.replicas()[0]
     (standby.data / "own").write_text("")
     hangs = standby.directory / "hangs"
-    with cluster.before_pgbackrest(f'[[ "$*" == *" restore" ]] && rm {standby.data}/.restoring/global/pg_control && touch {hangs} && sleep 600'):
-        cluster.do("reinit", cluster.scope, standby.name, "--force")
+    with cluster.before_pgbackrest(f'[[ "$*" == --stanza*" restore" ]] && rm {standby.data}/.restoring/global/pg_control && touch {hangs} && sleep 600'):
+        cluster.do("reinit", cluster.scope, standby.name, "--force", "--no-wait")
         system.wait_until(hangs.exists, 30, "the fetch has begun")
         standby.kill_everything()
     standby.start()
@@ -90,7 +90,7 @@ def test_a_lost_disk_of_the_wal_is_named_before_the_fetch(alone):
 
 def test_without_a_primary_a_failure_keeps_what_was_fetched(alone):
     lose(backed_up(alone), data := alone.nodes[0].data)
-    with alone.before_pgbackrest('[[ "$*" == *" restore" ]] && $real "$@" && exit 1'):
+    with alone.before_pgbackrest('[[ "$*" == --stanza*" restore" ]] && $real "$@" && exit 1'):
         assert "What was fetched stays" in alone.refuses(*RESTORE)
     fetched = (data / "base/1/1255").stat().st_ctime_ns
     alone.do(*RESTORE, "--finish")

@@ -68,8 +68,7 @@ std::optional<Steps> steps_if_all_data_is_lost(const Look& look) {
       !std::ranges::all_of(facts.members, has_none))
     return std::nullopt;
   return Steps{{"no member can use its data directory: look at its disk, owner and rights"},
-               Step::incomplete("{matriarch} restore --to TIME",
-                                "if the data is gone, once no server runs; `backup list` tells the last time")};
+               Step::command("{matriarch} restore --to-end", "if the data is gone, once no server runs")};
 }
 
 }  // namespace matriarch::checks

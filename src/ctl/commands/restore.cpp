@@ -39,8 +39,8 @@ int restore_in_place(Context& context, Console& console, const RestoreOptions& o
                                                             {"--member", options.member, begun.member}}))
       return console.go_on(*found, options);
     if (found->state != operations::State::kEnded)
-      throw Failure{fmt::format("a restore to {} is under way: `{}` goes on with it{}", begun.aim.value,
-                                operations::command_of(*found),
+      throw Failure{fmt::format("a restore to {} is under way: `{}` goes on with it{}",
+                                operations::target_text(begun.aim), operations::command_of(*found),
                                 begun.may_be_promoted ? "" : ", and `restore --rollback` takes it back")};
   }
   if (!options.without.empty()) throw Failure{"--without is for an operation that has begun"};
@@ -59,7 +59,7 @@ int run_restore(Context& context, Words words) {
   Arguments arguments(context, "",
                       "Bring back the data of an earlier time: in a separate server, or for the whole cluster");
   options.target.add_to(arguments);
-  arguments
+  arguments.flag("--to-end", options.target.to_end, "The end of the archive: all that can be brought back")
       .option("--beside", options.beside,
               "Start a separate, read-only server in this new directory; the cluster is not touched", "DIRECTORY")
       .flag("--remove", options.removes, "With --beside: stop that server, and remove its directory")

@@ -72,6 +72,7 @@ void TargetOptions::add_to(Arguments& arguments) {
 
 RecoveryTarget TargetOptions::read(model::WallTime now, const Arguments& arguments) const {
   if (to && name) arguments.fail("--to does not go with --to-name");
+  if (to_end && (to || name)) arguments.fail("--to-end does not go with another target");
   RecoveryTarget target = to     ? read_end(*to, now, arguments)
                           : name ? restore_point(*name, arguments)
                                  : RecoveryTarget();

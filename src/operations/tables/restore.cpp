@@ -103,7 +103,8 @@ Rows remove_beside() {
 }
 
 Rows check() {
-  return {act("choose-host", choose_host),
+  return {await_slot_copies().when(std::not_fn(is_beside)),
+          act("choose-host", choose_host),
           remove_beside(),
           require_everybody().when(std::not_fn(is_beside)),
           find_recovery_plan(),
@@ -205,8 +206,9 @@ void conclude(Turn& turn) {
 
 std::string command(const Operation& operation) {
   const RecoveryTarget& target = std::get<Restore>(operation.kind).aim;
-  std::string words =
-      (target.kind == "name" ? "restore --to-name " : "restore --to ") + model::quoted_shell_word(target.value);
+  std::string words = target.kind.empty() ? "restore --to-end"
+                                          : (target.kind == "name" ? "restore --to-name " : "restore --to ") +
+                                                model::quoted_shell_word(target.value);
   if (target.on_timeline != 0) words += fmt::format(" --timeline {}", target.on_timeline);
   return target.of_backup.empty() ? words : words + " --backup " + model::quoted_shell_word(target.of_backup);
 }
