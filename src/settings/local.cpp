@@ -17,6 +17,7 @@
 #include "settings/values.hpp"
 #include "settings/store_section.hpp"
 #include "settings/yaml.hpp"
+#include "model/placeholders.hpp"
 
 namespace matriarch::settings {
 namespace {
@@ -75,7 +76,7 @@ bool is_password(const std::string& path, std::string_view text) {
 }
 
 // What the samples have in place of secrets.
-bool is_to_be_changed(const std::string&, std::string_view text) { return text.find("CHANGE-ME") != std::string_view::npos || text.find("#FIXME") != std::string_view::npos; }
+bool is_to_be_changed(const std::string&, std::string_view text) { return model::is_placeholder(text); }
 
 class Loader {
  public:

@@ -134,6 +134,11 @@ def test_a_pg_hba_that_was_edited_by_hand(herd):
     herd.ctl("clear", f"hba_overwritten:{standby.name}")
 
 
+def shown_certificate(node):
+    said = system.run(["openssl", "s_client", "-starttls", "postgres", "-connect", f"{node.host}:{node.postgres_port}"], input="").stdout
+    return said[said.find("-----BEGIN"):said.find("subject=")]
+
+
 def test_a_key_that_is_open_and_a_certificate_that_was_not_loaded(herd):
     [standby] = herd.replicas()
     before = standby.extra["postgresql"]["parameters"]
@@ -149,9 +154,12 @@ def test_a_key_that_is_open_and_a_certificate_that_was_not_loaded(herd):
     assert "needs mode 600" in str(named(herd, "settings_differ", "tls_file_unusable"))
     key.chmod(0o600)
     renew()
-    [cause] = [one for one in named(herd, "settings_differ", "certificate_not_loaded") if one["code"] != "settings_differ"]
-    follow(herd, cause)
     named(herd, "settings_differ")
+    system.wait_until(lambda: shown_certificate(standby) == certificate.read_text(), 20, "the server shows the new certificate")
+    standby.stop()
+    system.run(["chmod", "-R", "g+rwX", standby.directory], check=True)  # as a kubelet does for fsGroup
+    standby.start()
+    herd.wait_healthy()
     reconfigure(standby, parameters=before)
 
 

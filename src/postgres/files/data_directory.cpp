@@ -168,6 +168,13 @@ model::HistoryFile read_history_file(const std::string& data_directory, model::T
                                     offset < 0 ? '-' : '+', std::abs(offset) / 60, std::abs(offset) % 60)};
 }
 
+FileResult close_own_key(const std::string& file) {
+  struct stat status {};
+  const bool is_open = ::stat(file.c_str(), &status) == 0 && status.st_uid == ::geteuid() && (status.st_mode & 0077) != 0;
+  if (!is_open || ::chmod(file.c_str(), status.st_mode & 0700) == 0) return {};
+  return tl::unexpected(fmt::format("could not change the mode of {}: {}", file, std::generic_category().message(errno)));
+}
+
 FileResult close_to_others(const std::string& data_directory) {
   constexpr mode_t kOthersAndWritingGroup = 0027;
   struct stat status {};

@@ -60,5 +60,7 @@ model::HistoryFile read_history_file(const std::string& data_directory, model::T
 
 // PostgreSQL does not start over data that others may read, and what was there before a copy, a mounted disk mostly, often is so.
 FileResult close_to_others(const std::string& data_directory);
+// Gives a key of our user the mode that PostgreSQL demands. Another's, or none, is left alone.
+FileResult close_own_key(const std::string& file);
 
 }  // namespace matriarch::postgres

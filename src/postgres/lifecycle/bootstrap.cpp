@@ -18,6 +18,7 @@
 #include "postgres/lifecycle/stop.hpp"
 #include "postgres/logins/users.hpp"
 #include "postgres/repair/handed_conninfo.hpp"
+#include "model/placeholders.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -201,6 +202,8 @@ asio::awaitable<Outcome> start_new_cluster(std::shared_ptr<Site> site, bool is_c
 }  // namespace
 
 asio::awaitable<Outcome> bootstrap_cluster(std::shared_ptr<Site> site, model::BootstrapSettings how) {
+  if (const std::string keys = model::keys_with_placeholders(*site->settings); !keys.empty())
+    co_return impossible(fmt::format("no cluster is founded with CHANGE-ME or #FIXME as a secret: replace it in {} on every node", keys));
   site->callbacks.are_held = true;  // until finish_bootstrap()
   site->configuration = Configuration{.sync_names = site->configuration.sync_names};
   const bool is_custom = how.method != "initdb";

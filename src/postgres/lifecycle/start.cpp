@@ -23,6 +23,7 @@
 #include "postgres/process/fence.hpp"
 #include "postgres/repair/transfer.hpp"
 #include "system/process.hpp"
+#include "postgres/files/data_directory.hpp"
 
 extern char** environ;  // NOLINT: as POSIX declares it
 
@@ -219,9 +220,20 @@ asio::awaitable<Attempt> attempt_with_small_buffers(std::shared_ptr<Site> site, 
   co_return failed;
 }
 
+// PostgreSQL refuses both if a group may write to them, and a kubelet allows that whenever it applies fsGroup.
+asio::awaitable<void> put_modes_right(Site& site) {
+  const auto& parameters = site.postgresql().parameters;
+  const auto named = parameters.find("ssl_key_file");
+  const auto key = std::filesystem::path(site.data_directory()) / (named == parameters.end() ? "server.key" : named->second);
+  auto close = [data = site.data_directory(), key] { return close_to_others(data).and_then([&] { return close_own_key(key); }); };
+  const auto closed = co_await on_file_thread(site.files, std::move(close));
+  if (!closed) site.warn(closed.error());
+}
+
 asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const StartRequest& request) {
   co_await look_at_directory(*site);
   if (site->major_version() == 0) co_return failure(fmt::format("{} holds no database: PG_VERSION is missing or cannot be read", site->data_directory()));
+  co_await put_modes_right(*site);
   const auto unlocked = co_await clear_lock_files(*site);
   if (!unlocked) co_return unlocked;
   const auto has_disks = co_await prepare_disks(*site);

@@ -6,6 +6,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include "model/placeholders.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/health/crashes.hpp"
 #include "postgres/process/watching.hpp"
@@ -150,6 +151,9 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     ProbeFindings& of_file = probed.findings["file_refused"] = {};
     for (const std::string& mistake : mistakes_in_file_)
       of_file.push_back({.says = "would not start again: " + mistake});
+    ProbeFindings& of_secrets = probed.findings["placeholder_secret"] = {};
+    if (const std::string keys = model::keys_with_placeholders(*site_->settings); !keys.empty())
+      of_secrets.push_back({.says = "has the placeholder of a sample in " + keys});
     if (seen) {
       Probed of_files = co_await look_at_server_files(*site_, seen->tls);
       probed.findings.merge(of_files.findings);

@@ -8,6 +8,7 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
 
+#include "postgres/configuration/configure.hpp"
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/version.hpp"
@@ -133,10 +134,10 @@ std::string fault_of_key(const struct stat& key) {
   return fmt::format("is open to others, and needs mode {}", is_roots ? "640" : "600");
 }
 
-void look_at_tls(const TlsInUse& tls, const std::filesystem::path& data, Probed& probed) {
+// Returns whether one of the two files is newer than what the server has read, and it could read them.
+bool look_at_tls(const TlsInUse& tls, const std::filesystem::path& data, Probed& probed) {
   ProbeFindings& unusable = probed.findings["tls_file_unusable"];
-  ProbeFindings& not_loaded = probed.findings["certificate_not_loaded"];
-  if (tls.certificate.empty()) return;
+  if (tls.certificate.empty()) return false;
   const auto stat_of = [&](const std::string& name) -> std::optional<struct stat> {
     const std::string path = data / name;
     struct stat file {};
@@ -147,12 +148,14 @@ void look_at_tls(const TlsInUse& tls, const std::filesystem::path& data, Probed&
   const auto key = stat_of(tls.key), certificate = stat_of(tls.certificate);
   if (const std::string fault = key ? fault_of_key(*key) : ""; !fault.empty())
     unusable.push_back({.says = fmt::format("has a server that would not start again: its key {} {}", tls.key, fault)});
-  if (!certificate) return;
-  const auto changed_at = std::chrono::system_clock::from_time_t(certificate->st_mtim.tv_sec) +
-                          std::chrono::nanoseconds(certificate->st_mtim.tv_nsec);
-  // A time in the future comes from another host's clock, and no reload would end the warning.
-  if (changed_at > tls.loaded_at && changed_at <= std::chrono::system_clock::now())
-    not_loaded.push_back({.says = fmt::format("has a server that has not read the new {}", tls.certificate)});
+  // By the inode's time, which a file that was written earlier and moved here has too. A time in the future comes from
+  // another host's clock, and would ask for a reload at every look.
+  const auto is_new = [&](const struct stat& file) {
+    const auto changed_at =
+        std::chrono::system_clock::from_time_t(file.st_ctim.tv_sec) + std::chrono::nanoseconds(file.st_ctim.tv_nsec);
+    return changed_at > tls.loaded_at && changed_at <= std::chrono::system_clock::now();
+  };
+  return key && certificate && unusable.empty() && (is_new(*key) || is_new(*certificate));
 }
 
 }  // namespace
@@ -214,13 +217,18 @@ asio::awaitable<Probed> look_at_server_files(Site& site, TlsInUse tls) {
   const bool writes_hba = !site.postgresql().pg_hba.empty();
   auto look = [tls = std::move(tls), paths = site.paths(), writes_hba] {
     Probed probed;
-    look_at_tls(tls, paths.data_directory, probed);
+    const bool is_renewed = look_at_tls(tls, paths.data_directory, probed);
     ProbeFindings& edited = probed.findings["hba_edited"];
     if (writes_hba && was_edited(read_config(paths.hba())))
       edited.push_back({.says = "has a pg_hba.conf that was edited by hand, so `hba list` does not show its rules"});
-    return probed;
+    return std::pair(probed, is_renewed);
   };
-  co_return co_await on_file_thread(site.files, std::move(look));
+  const auto [probed, is_renewed] = co_await on_file_thread(site.files, std::move(look));
+  if (is_renewed) {
+    const Outcome sent = send_reload(site);
+    sent ? site.info("PostgreSQL reloads: its certificate was renewed") : site.warn(sent.error().what);
+  }
+  co_return probed;
 }
 
 }  // namespace matriarch::postgres

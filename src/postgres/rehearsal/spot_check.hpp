@@ -18,10 +18,9 @@ struct TlsInUse {
 };
 
 inline constexpr const char* kRehearsalApplication = "Matriarch rehearsal";
-inline constexpr std::array kSpotChecks{
-    "archive_behind", "slot_holds_wal",  "slot_lost",    "health_command",    "script_missing",
-    "virtual_ip",     "old_program",     "file_refused", "tls_file_unusable", "certificate_not_loaded",
-    "hba_edited",     "repeated_crashes"};
+inline constexpr std::array kSpotChecks{"archive_behind",    "slot_holds_wal",     "slot_lost",   "health_command",
+                                        "script_missing",    "virtual_ip",         "old_program", "file_refused",
+                                        "tls_file_unusable", "placeholder_secret", "hba_edited",  "repeated_crashes"};
 
 struct SpotCheck {
   Probed probed;
@@ -45,7 +44,7 @@ asio::awaitable<ProbeFindings> look_for_scripts(Site& site);
 asio::awaitable<ProbeFindings> look_for_newer_program(Site& site);
 
 // Looks at the files that people change by hand, and of which a running server says nothing: its certificate, its key
-// and pg_hba.conf. Gives the findings of `tls_file_unusable`, `certificate_not_loaded` and `hba_edited`.
+// and pg_hba.conf. Gives the findings of `tls_file_unusable` and `hba_edited`, and has a renewed certificate loaded.
 asio::awaitable<Probed> look_at_server_files(Site& site, TlsInUse tls);
 
 }  // namespace matriarch::postgres

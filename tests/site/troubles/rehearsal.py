@@ -105,13 +105,6 @@ def key_open_to_all(scene):
     scene.standby.type("chmod 600 /etc/matriarch/main/node.key")
 
 
-@trouble("certificate_not_loaded")
-def certificate_replaced_without_a_reload(scene):
-    scene.standby.type("touch /etc/matriarch/main/node.crt")
-    found = yield
-    scene.follow(found["certificate_not_loaded"])
-
-
 @trouble("hba_edited")
 def rule_removed_by_hand(scene):
     scene.standby.type("sed -i '0,/^host/{/^host/d}' /var/lib/postgresql/15/main/pg_hba.conf")
