@@ -26,6 +26,8 @@ struct MemberSettings {
   std::function<tl::expected<void, std::string>(raft::PeerSecurity& security)> reread_secrets = {};
 
   bool form_alone = false;        // an empty PGDATA, or --form-new-cluster: a cluster of one may be formed
+  // Why this node must found no cluster at present, although it may join one; empty: it may.
+  std::function<std::string()> objection_to_founding = [] { return std::string(); };
   bool allow_two_voters = false;  // embedded.allow_two_voters
 
   // Raft leadership follows the holder of this key, when its value is the name of a member: "/service/demo/leader".

@@ -65,6 +65,7 @@ asio::awaitable<Entrance::Done> Entrance::pass() {
                   .two_voters_allowed = settings_.allow_two_voters,
                   .fresh_cluster_id = random_id()};
     now.answers = co_await inquire();
+    now.objection = settings_.objection_to_founding();
     if (home_.identity() != now.self) continue;  // asked to promise or commit meanwhile
     if (!invited_through_.empty()) now.list.push_back(invited_through_);
     const auto step = next_step(now);
@@ -196,6 +197,7 @@ asio::awaitable<Reply> Entrance::ask(std::string address, Request request) {
 Reply Entrance::answer(const AskPromise& asked) {
   if (auto may = may_promise(home_.identity(), list_, asked.founding); !may) return refused(may.error());
   if (home_.identity().standing != Standing::kFresh) return {};
+  if (auto objection = settings_.objection_to_founding(); !objection.empty()) return refused(std::move(objection));
   if (auto promised = home_.promise(asked.founding); !promised) return refused(promised.error());
   return {};
 }

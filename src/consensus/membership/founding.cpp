@@ -142,7 +142,9 @@ std::string hash_of(const std::vector<std::string>& list) {
 }
 
 Step next_step(const Situation& now) {
+  const bool objects = !now.objection.empty() && now.self.standing == Standing::kFresh;
   if (now.list.size() == 1) {
+    if (objects) return KeepAsking{now.objection};
     if (now.self.standing == Standing::kPromised || now.may_form_alone) {
       return Propose{now.self.founding ? *now.self.founding : make_founding(now)};
     }
@@ -152,6 +154,7 @@ Step next_step(const Situation& now) {
   }
   if (auto torn = notice_two_clusters(now)) return *torn;
   if (auto met = meet_members(now)) return *met;
+  if (objects) return KeepAsking{now.objection};
   if (auto doubled = notice_doubles(now)) return *doubled;
   if (auto differing = notice_other_lists(now)) return *differing;
   if (const auto silent = silent_ones(now); !silent.empty()) {

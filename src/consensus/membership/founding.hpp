@@ -44,6 +44,7 @@ struct Situation {
   bool may_form_alone = false;        // the list is this node alone and that is meant
   bool two_voters_allowed = false;
   std::uint64_t fresh_cluster_id = 0;  // random, for a proposal
+  std::string objection = {};          // to any founding; it does not take back a promise
 };
 
 struct KeepAsking {

@@ -48,6 +48,17 @@ TEST(Founding, TheOthersWaitForTheFirst) {
   EXPECT_TRUE(std::holds_alternative<KeepAsking>(next_step(now)));
 }
 
+TEST(Founding, WhoObjectsFoundsNothingButJoins) {
+  auto now = of_a();
+  now.objection = "a kept volume may have the cluster";
+  EXPECT_EQ(std::get<KeepAsking>(next_step(now)).why, now.objection);
+  now.answers[0].condition->standing = Standing::kMember;
+  EXPECT_TRUE(std::holds_alternative<Join>(next_step(now)));
+  now.list = {"a:1"};
+  now.may_form_alone = true;
+  EXPECT_EQ(std::get<KeepAsking>(next_step(now)).why, now.objection);
+}
+
 TEST(Founding, NobodyProposesWhileOneIsSilent) {
   auto now = of_a();
   now.answers[1].condition.reset();
