@@ -112,8 +112,9 @@ std::string Client::why_unknown() const {
 }
 
 net::HttpRequest Client::request_of(const Call& call) {
-  net::HttpRequest request{
-      .method = call.method, .target = settings_.base_path + "/api/v1/" + call.path, .body = call.body};
+  net::HttpRequest request{.method = call.method,
+                           .target = settings_.base_path + (call.path.starts_with('/') ? "" : "/api/v1/") + call.path,
+                           .body = call.body};
   request.headers.push_back({"Accept", "application/json"});
   if (!call.body.empty()) request.headers.push_back({"Content-Type", call.type});
   if (auto who = authorization(); !who.empty()) request.headers.push_back({"Authorization", std::move(who)});

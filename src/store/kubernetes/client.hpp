@@ -34,7 +34,7 @@ struct ClientSettings {
 
 struct Call {
   std::string method = "GET";
-  std::string path = {};  // below /api/v1
+  std::string path = {};  // below /api/v1, unless it begins with a slash
   std::string body = {};
   std::string type = "application/json";
   // Repeat after a 403 too. For renewals: an API server that has just started may refuse what the next attempt is

@@ -5,7 +5,6 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "net/percent.hpp"
 #include "store/kubernetes/requests.hpp"
 
 namespace matriarch::store::kubernetes {
@@ -23,6 +22,16 @@ constexpr std::chrono::seconds kSignsLast{15};
 constexpr std::chrono::seconds kPatience{10};
 constexpr std::chrono::seconds kBetweenAttempts{1};
 
+bool claims_to_lead(const Object& pod, const Place& place) {
+  const auto role = pod.labels.find(place.role_label);
+  const auto is_there = [&](const auto& label) {
+    return pod.labels.contains(label.first) && pod.labels.at(label.first) == label.second;
+  };
+  return role != pod.labels.end() &&
+         (role->second == place.leader_value || role->second == place.standby_leader_value) &&
+         std::ranges::all_of(place.all_labels(), is_there);
+}
+
 }  // namespace
 
 Signpost::Signpost(asio::any_io_executor executor, ClientSettings settings, Place place, std::function<bool()> leads,
@@ -38,6 +47,11 @@ void Signpost::follow(const model::Cluster& cluster) {
   if (!member) return;  // it has not told of itself yet
   const bool leads = cluster.is_led_by(me) && leads_();
   wanted_ = Sign{.labels = labels_of_member(*member, leads, place_), .leads = leads};
+  if (leads) {
+    for (const auto& entry : cluster.roster.entries) wanted_->others.insert(entry.first.text);
+    for (const auto& entry : cluster.members) wanted_->others.insert(entry.first.text);
+    wanted_->others.erase(place_.member);
+  }
   if (Clock::now() > shown_at_ + kSignsLast) shown_.reset();
   if (wanted_ == shown_ || is_busy_) return;
   is_busy_ = true;
@@ -75,10 +89,13 @@ AsyncResult<void> Signpost::show(Sign sign) {
   const Deadline deadline = Clock::now() + kAttempt;
   auto done = co_await label_own_pod(sign.labels, deadline);
   if (!done || !sign.leads) co_return done;
-  // Different services depend on the Endpoints and on the labels, so the second is done even if the first fails.
-  const auto led = co_await lead_endpoints_here(deadline);
-  done = co_await take_role_from_others(deadline);
-  co_return led ? done : led;
+  // Different services depend on the Endpoints and on the labels, so each is done even if another fails.
+  done = co_await lead_endpoints_here(deadline);
+  for (const std::string& name : sign.others) {
+    const auto taken = co_await take_role_from(name, deadline);
+    if (done) done = taken;
+  }
+  co_return done;
 }
 
 AsyncResult<Object> Signpost::read_own_pod(Deadline deadline) {
@@ -111,25 +128,19 @@ AsyncResult<void> Signpost::label_own_pod(boost::json::object labels, Deadline d
   }
 }
 
-// A primary that was lost cannot remove its own label, so the new leader does.
-AsyncResult<void> Signpost::take_role_from_others(Deadline deadline) {
-  const std::string claim = net::percent_encode("," + place_.role_label + " in (" + place_.leader_value + "," +
-                                                place_.standby_leader_value + ")");
+// A primary that was lost cannot remove its own label, so the new leader does. It goes by names, because the right to
+// list Pods cannot be limited to those of one cluster.
+AsyncResult<void> Signpost::take_role_from(std::string name, Deadline deadline) {
   const Fields nobody{.labels = labels_of_member(model::Member{}, false, place_)};
-  for (bool is_alone = false; !is_alone && leads_();) {
-    Call look{.path = place_.list_path(Kind::kPods) + claim};
-    const auto read = co_await client_->call(std::move(look), deadline);
-    if (!read) co_return tl::unexpected(read.error());
-    const auto found = read->is_good() ? list_in(read->body) : std::nullopt;
-    if (!found) co_return tl::unexpected(refusal_of(*read));
-    is_alone = true;
-    for (const Object& pod : found->items) {
-      if (pod.name == place_.member || !leads_()) continue;
-      is_alone = false;
-      auto change = change_of(place_.path(Kind::kPods, pod.name), nobody, pod.version);
-      const auto written = co_await write(std::move(change), deadline);
-      if (!written) co_return tl::unexpected(written.error());
-    }
+  const std::string path = place_.path(Kind::kPods, name);
+  while (leads_()) {
+    const auto pod = co_await client_->read_object(path, deadline);
+    if (!pod) co_return tl::unexpected(pod.error());
+    if (!*pod || !claims_to_lead(**pod, place_) || !leads_()) break;
+    auto change = change_of(path, nobody, (*pod)->version);
+    const auto written = co_await write(std::move(change), deadline);
+    if (!written) co_return tl::unexpected(written.error());
+    if (*written) break;
   }
   co_return StoreResult<void>{};
 }

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "model/cluster.hpp"
@@ -52,6 +53,7 @@ class Signpost : public std::enable_shared_from_this<Signpost> {
   struct Sign {
     boost::json::object labels;  // of this node's Pod
     bool leads = false;
+    std::set<std::string> others = {};  // the members whose Pods a leader looks at, the lost ones too
     bool operator==(const Sign&) const = default;
   };
 
@@ -62,7 +64,7 @@ class Signpost : public std::enable_shared_from_this<Signpost> {
   AsyncResult<bool> write(Call change, Deadline deadline);
   AsyncResult<void> show(Sign sign);
   AsyncResult<void> label_own_pod(boost::json::object labels, Deadline deadline);
-  AsyncResult<void> take_role_from_others(Deadline deadline);
+  AsyncResult<void> take_role_from(std::string name, Deadline deadline);
   AsyncResult<void> lead_endpoints_here(Deadline deadline);
 
   std::shared_ptr<Client> client_;
