@@ -31,7 +31,7 @@ watchdog:
 postgresql:
   listen: '*:5432'
   data_dir: /var/lib/postgresql/data
-  bin_dir: /usr/lib/postgresql/15/bin
+  bin_dir: /usr/lib/postgresql/VERSION/bin
   pgpass: /run/matriarch/pgpass
   use_unix_socket: true
   authentication:

@@ -1,10 +1,24 @@
 #include "checks/advice.hpp"
 
+#include <fmt/format.h>
+
 #include <boost/algorithm/string/replace.hpp>
 
 #include "model/shell_word.hpp"
 
 namespace matriarch::checks {
+namespace {
+
+// A step that names a unit is about the member's service, which Kubernetes keeps running if it can.
+Step for_kubectl(const Step& step) {
+  if (step.host.empty() || step.kind != Step::Kind::kCommand) return step;
+  if (step.action.find("{unit}") != std::string::npos)
+    return Step::command("kubectl describe pod " + step.host, "and: kubectl logs " + step.host);
+  if (!step.action.starts_with("{matriarch}")) return step;
+  return Step::command(fmt::format("kubectl exec -it {} -- {}", step.host, step.action), step.remark);
+}
+
+}  // namespace
 
 Advice advice_from(const Step& step, const Program& program, std::string_view cluster, std::string_view member,
                    std::string_view unit) {
@@ -14,7 +28,7 @@ Advice advice_from(const Step& step, const Program& program, std::string_view cl
     boost::replace_all(text, "{cluster}", is_for_shell ? model::shell_word(cluster) : std::string(cluster));
     boost::replace_all(text, "{member}", is_for_shell ? model::shell_word(member) : std::string(member));
   };
-  Advice advice = step;
+  Advice advice = program.is_in_pod ? for_kubectl(step) : step;
   fill_in(advice.host, false);
   fill_in(advice.action, step.kind == Step::Kind::kCommand || step.kind == Step::Kind::kIncomplete);
   fill_in(advice.remark, false);

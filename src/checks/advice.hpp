@@ -21,6 +21,7 @@ struct Program {
   std::string here;
   // Without `-d URL`: it finds the node's file there, and some commands are refused with the address of an API.
   std::string on_member;
+  bool is_in_pod = false;  // then the members are Pods, and nobody logs in to their hosts
 };
 
 // In a command the names are quoted where a shell needs that.

@@ -21,6 +21,7 @@
 #include "model/visible_text.hpp"
 #include "store/layout/public_view.hpp"
 #include "store/layout/read.hpp"
+#include "host/pod.hpp"
 
 namespace matriarch::ctl {
 
@@ -57,7 +58,9 @@ checks::Program Context::program_in_advice() const {
   std::string text = with_file;
   if (options_.dcs_url && options_.dcs_url->find('@') == std::string::npos) text += " -d " + model::shell_word(*options_.dcs_url);
   if (options_.insecure) text += " -k";
-  return {text, options_.dcs_url ? with_file : text};
+  checks::Program program(text, options_.dcs_url ? with_file : text);
+  program.is_in_pod = host::is_pod_of_chart(environment());
+  return program;
 }
 
 void Context::begin(const Command& command) {

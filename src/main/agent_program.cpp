@@ -12,6 +12,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <cstdio>
+#include <filesystem>
 #include <fmt/format.h>
 #include <random>
 #include <thread>
@@ -70,6 +71,9 @@
 #include "system/notify.hpp"
 #include "system/realtime.hpp"
 #include "system/resident.hpp"
+#include "host/pod.hpp"
+#include "pod/programs.hpp"
+#include "postgres/process/child.hpp"
 
 namespace matriarch::main {
 
@@ -140,6 +144,7 @@ class AgentProgram {
     board_.on_publish([this] { endings_->follow_store(); });
     show_card();
     open_signpost();
+    if (is_in_pod()) asio::co_spawn(api_loop_.executor(), keep_following_values(), asio::detached);
     return run_loops();
   }
 
@@ -254,6 +259,23 @@ class AgentProgram {
     });
   }
 
+  bool is_in_pod() const { return host::is_pod_of_chart(configuration_.source().environment); }
+
+  // In a process of its own, because it blocks.
+  asio::awaitable<void> keep_following_values() {
+    postgres::FileThreads threads(1);
+    system::Command follower;
+    follower.argv.assign({std::filesystem::read_symlink("/proc/self/exe").string(), "pod", "follow"});
+    follower.captures_output = false;
+    for (asio::steady_timer rest(api_loop_.executor());;) {
+      auto command = follower;
+      const auto ended = co_await postgres::run_child(threads, std::move(command), postgres::kNever);
+      if (!ended || !ended->success()) journal_.log(Level::kWarning, "the follower of the chart's values " + (ended ? ended->describe() : ended.error()));
+      rest.expires_after(std::chrono::seconds(5));
+      co_await rest.async_wait(asio::use_awaitable);
+    }
+  }
+
   // For the API's thread, on the main one, which owns the connection: a peer that asks where this node stands is judged by
   // what is true now.
   asio::awaitable<std::optional<model::PostgresNode>> ask_postgres(model::Milliseconds limit) {
@@ -265,6 +287,9 @@ class AgentProgram {
   asio::awaitable<boost::json::object> report_probes() {
     boost::json::object report = co_await rehearsal_->report();
     report.emplace("probes", boost::json::object()).first->value().as_object()["renewal_unfinished"] = unfinished_renewal_;
+    boost::json::array& of_values = report["probes"].as_object()["values_not_applied"].emplace_array();
+    if (const std::string trouble = is_in_pod() ? pod::trouble_with_values() : ""; !trouble.empty())
+      of_values.push_back(boost::json::object{{"says", "cannot follow the values: " + trouble}});
     if (const auto seen = steps_->other_site()) report.emplace("inventory", boost::json::object()).first->value().as_object()["other_site"] = model::encode(*seen);
     co_return report;
   }

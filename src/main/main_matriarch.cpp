@@ -132,6 +132,7 @@ int run_matriarch(int argc, char** argv, Words words) {
   if (first == "step" && words.size() == 4) return run_step_program(words[1], words[2], words[3]);
   if (first == "standby-from-backup") return run_standby_from_backup(words);
   if (first == "first-node") return run_first_node_step(words);
+  if (first == "pod" && words.size() == 2) return run_in_pod(words[1]);
   if (first == "may-replace" && words.size() == 3) return run_replacement_check(words[1], words[2]);
   if (first == "witness") return bear_witness("matriarch", {words.begin() + 1, words.end()});
   if (first == "run") return serve("matriarch", {words.begin() + 1, words.end()});

@@ -31,5 +31,7 @@ int run_replacement_check(const std::string& pid, const std::string& user);
 int run_standby_from_backup(const std::vector<std::string>& words);
 // `matriarch first-node --step=NAME ...`, which `create` and its bootstrap method run.
 int run_first_node_step(const std::vector<std::string>& words);
+// In a Pod of the Helm chart (pod/README.md).
+int run_in_pod(const std::string& part);
 
 }  // namespace matriarch::main

@@ -10,6 +10,7 @@
 #include "node/stores/store_access.hpp"
 #include "runtime/endings.hpp"
 #include "store/layout/restore.hpp"
+#include "pod/membership.hpp"
 
 namespace matriarch::main {
 
@@ -87,6 +88,10 @@ ctl::StoreOperations store_operations(const model::Settings& settings) {
   store.objection_to_recovery = [kept] { return admin::objection_to_recovery(member_settings(*kept)); };
   store.why_ended = [kept] { return why_ended(*kept); };
   store.recover = [kept] { return admin::recover(member_settings(*kept)); };
+  store.request_recovery = [](bool risks_two_primaries) -> StoreAnswer<void> {
+    const std::string failure = operations::failure_of([&] { pod::request_recovery(risks_two_primaries); });
+    return failure.empty() ? StoreAnswer<void>() : tl::unexpected(failure);
+  };
   return store;
 }
 

@@ -21,6 +21,8 @@
 #include "setup/former_server.hpp"
 #include "setup/shared_secrets.hpp"
 #include "system/removed.hpp"
+#include "host/pod.hpp"
+#include "pod/membership.hpp"
 
 namespace matriarch::main {
 
@@ -88,7 +90,12 @@ int run(const Configuration& configuration, const std::string& run_directory, bo
   program.member.form_alone = may_form_alone;
   program.log = [&journal](consensus::LogLevel level, std::string text) { journal.log(to_level(level), "store: " + text); };
   program.ends = [&](const std::string& why) { why.empty() ? runtime::outdate_reason(run_directory, "store") : runtime::leave_reason(run_directory, "store", why); };
-  return consensus::run_store(std::move(program));
+  const bool is_in_pod = host::is_pod_of_chart(configuration.source().environment);
+  if (is_in_pod) program.member.objection_to_founding = pod::objection_to_founding;
+  const int code = consensus::run_store(std::move(program));
+  const std::string failure = is_in_pod && code == system::kRemoved ? operations::failure_of(pod::note_removal) : "";
+  if (!failure.empty()) journal.log(ports::Level::kError, "store: " + failure);
+  return code;
 }
 
 // What `create --from-backup` has recovered has not been a member's data yet.

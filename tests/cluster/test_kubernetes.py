@@ -203,7 +203,7 @@ def test_the_manifests_are_taken(build):
         if herd.kubernetes.request("GET", "/apis/policy/v1")[0] == 404:
             rendered = rendered.replace("apiVersion: policy/v1\n", "apiVersion: policy/v1beta1\n")  # the same fields; 1.21 renamed it
         made = kubectl("apply", "-f", "-", given=rendered)
-        assert made.count("created") == 10 and "statefulset.apps/main created" in made, made
+        assert made.count("created") == 11 and "statefulset.apps/main created" in made, made
 
 
 def test_the_pods_pass_pod_security_restricted(build):
@@ -212,7 +212,7 @@ def test_the_pods_pass_pod_security_restricted(build):
         if int(kubernetes.request("GET", "/version")[1]["minor"]) < 25:
             pytest.skip("this Kubernetes is older than PodSecurity")
         assert kubernetes.request("PATCH", "/api/v1/namespaces/default", {"metadata": {"labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})[0] == 200
-        pod = yaml.safe_load((PROJECT / "packaging/kubernetes/base/nodes.yaml").read_text())["spec"]["template"]
+        pod = next(one for one in yaml.safe_load_all((PROJECT / "packaging/kubernetes/base/main.yaml").read_text()) if one["kind"] == "StatefulSet")["spec"]["template"]
         pod["metadata"]["name"] = "main-0"
         pod["spec"]["volumes"].append({"name": "data", "persistentVolumeClaim": {"claimName": "data-main-0"}})
         lax = pod | {"spec": pod["spec"] | {"securityContext": {}}}

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
-pytest.register_assert_rewrite("database")
+pytest.register_assert_rewrite("database", "object_store")
 import images  # noqa: E402
 from kubernetes_cluster import Kubernetes  # noqa: E402
 
@@ -19,8 +19,14 @@ def programs():
 
 
 @pytest.fixture(scope="session")
-def kubernetes(programs):
-    archives = {images.SANDBOX: images.sandbox(), images.CURRENT: images.current(), images.RELEASED: images.released()}
+def weed():
+    return Path(subprocess.check_output([images.PROJECT / "scripts/fetch-seaweedfs"], text=True).strip()) / "weed"
+
+
+@pytest.fixture(scope="session")
+def kubernetes(programs, weed):
+    """All programs are fetched first: afterwards the tests are in the network of the control plane."""
+    archives = {images.SANDBOX: images.sandbox(), images.CURRENT: images.current()}
     logs = images.PROJECT / "build/kubernetes-logs"
     logs.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="matriarch-kubernetes-", dir="/var/tmp") as work:

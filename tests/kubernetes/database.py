@@ -1,4 +1,5 @@
 """A cluster of Matriarch in a namespace of its own, as its operator and its clients see it."""
+import base64
 import contextlib
 import json
 import shutil
@@ -6,12 +7,14 @@ import subprocess
 import time
 
 import psycopg2
+import yaml
 from herd import writer as writers
 from images import PROJECT
 from kubernetes_cluster import is_ready
 from machines import run, until
 
 BASE, CHART = PROJECT / "packaging/kubernetes/base", PROJECT / "packaging/kubernetes/chart"
+RELEASED_MANIFESTS = PROJECT / "tests/kubernetes/released-manifests"  # of 0.4.0, as its users have them
 PASSWORD = "a-password-for-tests"
 SECRETS = [f"--set=secrets.{name}={PASSWORD}" for name in ("restapiPassword", "superuserPassword", "replicationPassword", "storeSecret")]
 LONGEST_PAUSE_S = 12  # enough for a busy machine, too little for a wait until the name server forgets an address
@@ -26,9 +29,9 @@ def edit(file, old, new):
     file.write_text(file.read_text().replace(old, new))
 
 
-def own_copy(manifests, directory):
-    """As docs/kubernetes.md has it."""
-    shutil.copytree(manifests, directory)
+def copy_of_released_manifests(directory):
+    shutil.copytree(RELEASED_MANIFESTS, directory)
+    edit(directory / "node.yml", "/15/", "/17/")
     edit(directory / "secrets.env", "CHANGE-ME", PASSWORD)
     return directory
 
@@ -36,11 +39,11 @@ def own_copy(manifests, directory):
 class Address:
     """Of a Service or a Pod."""
 
-    def __init__(self, name, host):
-        self.name, self.host = name, host
+    def __init__(self, name, host, password):
+        self.name, self.host, self.password = name, host, password
 
     def dsn(self):
-        return f"host={self.host} user=postgres password={PASSWORD} connect_timeout=5 tcp_user_timeout=20000 options=-cstatement_timeout=60s"
+        return f"host={self.host} user=postgres password={self.password} connect_timeout=5 tcp_user_timeout=20000 options=-cstatement_timeout=60s"
 
     def query(self, statement):
         with contextlib.closing(psycopg2.connect(self.dsn())) as connection, connection.cursor() as cursor:
@@ -60,11 +63,11 @@ class Database:
     def __init__(self, kubernetes, namespace, name="main", has_own_store=True):
         self.kubernetes, self.namespace, self.name, self.has_own_store = kubernetes, namespace, name, has_own_store
         self.path, self.directory = f"/api/v1/namespaces/{namespace}", kubernetes.work / namespace
-        self.logs = {}
+        self.logs, self.values = {}, {}
 
     def __enter__(self):
         self.directory.mkdir()
-        self.kubernetes.add_disks(8)
+        self.kubernetes.add_disks(12)
         self.kubectl("create", "namespace", self.namespace)
         self.enforce("restricted")
         return self
@@ -86,6 +89,49 @@ class Database:
     def helm(self, *arguments):
         return run("helm", "--namespace", self.namespace, *arguments, env=self.kubernetes.environment)
 
+    def install(self, values=None, *more, chart=CHART):
+        """Or upgrade, with all values so far and these."""
+        self.values |= values or {}
+        (file := self.directory / "values.yaml").write_text(yaml.safe_dump(self.values))
+        self.helm("upgrade", "--install", self.name, chart, f"--values={file}", *more)
+
+    def refusal_of(self, values):
+        done = subprocess.run(["helm", "--namespace", self.namespace, "upgrade", self.name, CHART, "--values=-"], input=yaml.safe_dump(self.values | values),
+                              env=self.kubernetes.environment, capture_output=True, text=True)
+        assert done.returncode != 0
+        return done.stderr
+
+    def secret(self, suffix):
+        data = self.objects("secrets").get(f"{self.name}-{suffix}", {}).get("data", {})
+        return {key: base64.b64decode(value).decode() for key, value in data.items()}
+
+    def change_secret(self, suffix, data):
+        self.kubectl("patch", "secret", f"{self.name}-{suffix}", "--patch", json.dumps({"stringData": data}))
+
+    def password(self):
+        return self.secret("passwords").get("PATRONI_SUPERUSER_PASSWORD", PASSWORD)
+
+    def try_matriarch(self, pod, *arguments):
+        done = self.kubernetes.try_kubectl("--namespace", self.namespace, "exec", pod, "--", "matriarch", *arguments)
+        return done.stdout + done.stderr
+
+    def log_of(self, name):
+        self.pods()
+        file = self.directory / f"{name}.log"
+        return file.read_text() if file.exists() else ""
+
+    def wait_content(self):
+        """Until `status` finds nothing."""
+        told = []
+        try:
+            until(lambda: told.append(self.try_matriarch(self.primary(), "status")) or " OK" in told[-1].splitlines()[0], 120, "status is OK")
+        except TimeoutError:
+            raise TimeoutError(told[-1]) from None
+
+    def lose_volumes(self, *names):
+        self.kubectl("delete", "--wait=false", *(f"pvc/data-{name}" for name in names))
+        self.kubectl("delete", "--timeout=120s", *(f"pod/{name}" for name in names))
+
     def matriarch(self, pod, *arguments):
         return self.kubectl("exec", pod, "--", "matriarch", *arguments)
 
@@ -99,15 +145,15 @@ class Database:
             for container in pod["status"].get("containerStatuses", []):
                 if "running" in container["state"] and container["containerID"] not in self.logs:
                     with open(self.directory / f"{name}.log", "ab") as log:
-                        self.logs[container["containerID"]] = subprocess.Popen(["kubectl", "--namespace", self.namespace, "logs", "--follow", name],
+                        self.logs[container["containerID"]] = subprocess.Popen(["kubectl", "--namespace", self.namespace, "logs", "--follow", "--container=matriarch", name],
                                                                                env=self.kubernetes.environment, stdout=log, stderr=log)
         return pods
 
     def pod(self, name):
-        return Address(name, self.pods()[name]["status"]["podIP"])
+        return Address(name, self.pods()[name]["status"]["podIP"], self.password())
 
     def service(self, suffix=""):
-        return Address(self.name + suffix, self.objects("services")[self.name + suffix]["spec"]["clusterIP"])
+        return Address(self.name + suffix, self.objects("services")[self.name + suffix]["spec"]["clusterIP"], self.password())
 
     def host_of(self, name):
         return self.kubernetes.hosts[self.pods()[name]["spec"]["nodeName"]]
@@ -148,8 +194,8 @@ class Database:
     def wait_whole(self):
         """Until all Pods are ready, stream and are in the store, one could take over, and both Services know."""
         def has_successor():
-            members = self.kubernetes.session.get(f"http://{self.pod(self.primary()).host}:8008/cluster", timeout=10).json()["members"]
-            return sum(one["state"] == "streaming" for one in members) == len(standbys) and any(one["role"] == "sync_standby" for one in members)
+            members = json.loads(self.matriarch(self.primary(), "list", "--format=json"))
+            return sum(one["State"] == "streaming" for one in members) == len(standbys) and any(one["Role"] == "Sync Standby" for one in members)
 
         until(lambda: self.is_rolled_out() and (len(self.labelled("primary")), len(self.labelled("replica"))) == (1, len(self.pods()) - 1),
               240, "all Pods are ready and labelled")
@@ -174,7 +220,7 @@ class Database:
             self.wait_whole()
             writer.wait_for_acks(20, 60)
         print(f": {len(writer.acks)} commits, at most {longest_pause(writer):.2f} s without one")
-        assert writers.lost_writes([writer], service) == []
+        assert writers.lost_writes([writer], self.service()) == []
         assert writers.two_writers([writer]) == []
         for name in self.pods():
             until(lambda: not writers.lost_writes([writer], self.pod(name)), 30, f"{name} has all commits")

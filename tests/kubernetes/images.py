@@ -9,8 +9,9 @@ import tempfile
 from pathlib import Path
 
 PROJECT = Path(__file__).resolve().parents[2]
-RELEASE = "fd7fe5f"
+RELEASE = "21e7e9f5"
 SANDBOX, CURRENT, RELEASED = "localhost/sandbox:1", "localhost/matriarch:latest", f"localhost/matriarch:{RELEASE}"
+WITH_BOTH = "localhost/matriarch:15-17"
 INIT = Path("/usr/bin/catatonit")  # linked statically
 
 
@@ -40,15 +41,19 @@ def sandbox():
     return archive(SANDBOX, [INIT], build)
 
 
-def current():
+def current(name=CURRENT, *options):
     sources = [*PROJECT.glob("build/packages/matriarch_*.deb"), *PROJECT.glob("packaging/container/*")]
-    return archive(CURRENT, sources, lambda _, environment: subprocess.run([PROJECT / "packaging/container/build", CURRENT], env=environment, check=True))
+    return archive(name, sources, lambda _, environment: subprocess.run([PROJECT / "packaging/container/build", *options, name], env=environment, check=True))
+
+
+def with_both():
+    return current(WITH_BOTH, "--postgresql", "15,17")
 
 
 def released():
-    """Today's image with the programs of the last release in it."""
+    """An image with PostgreSQL 15, and the programs of the last release in it."""
     built = Path(subprocess.check_output([PROJECT / "scripts/build-commit", RELEASE], text=True).strip())
-    programs, base = [built / "matriarch", built / "matriarch-guardian"], current()
+    programs, base = [built / "matriarch", built / "matriarch-guardian"], with_both()
 
     def build(work, environment):
         context = work / "context"

@@ -108,12 +108,25 @@ class Kubernetes:
         host.write("pods.conflist", json.dumps({"cniVersion": "1.0.0", "name": "pods", "plugins": [plugin]}))
         host.serve("containerd", {"config": host.write("containerd.toml", CONTAINERD.format(directory=host.directory))})
         until(Path(f"/proc/{host.pid}/root/run/containerd/containerd.sock").exists, 60, "containerd listens")
-        for name, archive in self.archives.items():
-            if name not in host.run("ctr", "--namespace=k8s.io", "images", "list", "--quiet").split():
-                host.run("ctr", "--namespace=k8s.io", "images", "import", archive)
+        self.give_images(host)
         settings = host.write("kubelet.yaml", yaml.safe_dump(KUBELET | {"authentication": {"x509": {"clientCAFile": self.authority.file}}}))
         host.serve(self.programs / "kubelet", {"config": settings, "kubeconfig": self.kubeconfig, "node-ip": host.address})
         self.start_proxy(host)
+
+    def give_images(self, host):
+        for name, archive in self.archives.items():
+            if name not in host.run("ctr", "--namespace=k8s.io", "images", "list", "--quiet").split():
+                host.run("ctr", "--namespace=k8s.io", "images", "import", archive)
+
+    def add_image(self, name, build):
+        """It is built outside, where Debian can be reached."""
+        network.enter(f"/proc/self/fd/{self.outside}")
+        try:
+            self.archives[name] = build()
+        finally:
+            network.enter(f"/proc/{self.control.pid}/ns/net")
+        for host in self.hosts.values():
+            self.give_images(host)
 
     def power_off(self, host):
         """The link goes first, so that no connection is closed."""

@@ -2,11 +2,11 @@
 import shutil
 
 import yaml
-from database import BASE, LONGEST_PAUSE_S, Database, edit, longest_pause, own_copy
+from database import BASE, LONGEST_PAUSE_S, Database, copy_of_released_manifests, edit, longest_pause
 
 
 def manifests(directory):
-    own_copy(BASE, directory)
+    copy_of_released_manifests(directory)
     shutil.copy(BASE.parent / "store-rbac.yaml", directory / "rbac.yaml")
     edit(directory / "secrets.env", "MATRIARCH_EMBEDDED_SECRET", "# MATRIARCH_EMBEDDED_SECRET")
     node, nodes = (yaml.safe_load((directory / name).read_text()) for name in ("node.yml", "nodes.yaml"))

@@ -1,9 +1,6 @@
-"""A restore and a major upgrade in Pods (docs/kubernetes.md)."""
-import subprocess
-
+"""A restore in Pods, with a file of pgBackRest that is the user's own (docs/kubernetes.md)."""
 import yaml
 from database import CHART, SECRETS, Database
-from images import PROJECT
 from machines import until
 
 BACKUP = "[global]\nrepo1-path=/repository\n[main]\npg1-path=/var/lib/postgresql/data\npg1-user=postgres\n"
@@ -12,7 +9,7 @@ COUNT = "SELECT count(*) FROM orders"
 
 
 def install(database, volumes, *more):
-    """`volumes` by their paths in the Pods. The hosts' directories stand in for a shared mount, and for a second version in the image."""
+    """`volumes` by their paths in the Pods. The hosts' directories stand in for a shared mount."""
     values = {"extraVolumes": [{"name": f"extra{number}"} | volume for number, volume in enumerate(volumes.values())],
               "extraVolumeMounts": [{"name": f"extra{number}", "mountPath": path} for number, path in enumerate(volumes)]}
     (file := database.directory / "values.yaml").write_text(yaml.safe_dump(values))
@@ -43,19 +40,4 @@ def test_a_restore_outlasts_a_pod(kubernetes):
         other = next(name for name in database.pods() if name != primary)
         until(lambda: primary in database.pods() and "running" in str(database.pods()[primary]["status"].get("containerStatuses")), 90, "it is made anew")
         assert "The cluster is restored" in database.kubectl("exec", other, "--", "sh", "-c", FINISH)
-        all_have(database, 1000)
-
-
-def test_a_major_upgrade_outlasts_the_pods(kubernetes):
-    bin_dir = subprocess.check_output([PROJECT / "scripts/fetch-postgresql", "17"], text=True).strip()
-    programs = PROJECT / "build/postgresql-17"
-    volumes = {str(path): {"hostPath": {"path": str(programs.resolve())}} for path in sorted({programs, programs.resolve()})}
-    with Database(kubernetes, "upgrade") as database:
-        install(database, volumes)
-        database.service().query("CREATE TABLE orders AS SELECT generate_series(1, 1000)")
-        assert "set postgresql.bin_dir" in database.matriarch("main-0", "upgrade-major", "--to", "17", "--bin-dir", bin_dir, "--force")
-        database.wait_whole()
-        database.kubectl("delete", "pod", database.labelled("replica")[0])
-        all_have(database, 17, "SELECT current_setting('server_version_num')::int / 10000")
-        install(database, volumes, f"--set=node.postgresql.bin_dir={bin_dir}")
         all_have(database, 1000)

@@ -3,7 +3,7 @@ import re
 import statistics
 
 import pytest
-from database import BASE, LONGEST_PAUSE_S, Database, longest_pause, own_copy
+from database import BASE, LONGEST_PAUSE_S, Database, longest_pause
 from kubernetes_cluster import is_ready
 from machines import until
 
@@ -11,7 +11,7 @@ from machines import until
 @pytest.fixture(scope="module")
 def main(kubernetes):
     with Database(kubernetes, "days") as database:
-        database.kubectl("apply", "-k", own_copy(BASE, database.directory / "base"))
+        database.kubectl("apply", "-k", BASE)
         yield database
 
 
@@ -136,20 +136,3 @@ def test_all_pods_are_deleted_at_once(main):
         before = {main.pod(name).host for name in main.pods()}
         main.kubectl("delete", "pods", "--all", "--timeout=90s")
     assert before.isdisjoint(main.pod(name).host for name in main.pods())
-
-
-def test_from_three_to_five_and_back(main):
-    main.kubernetes.grow_to(5)
-    with main.written_to("3 to 5 Pods and back") as writer:
-        main.kubectl("scale", "statefulset/main", "--replicas=5")
-        main.wait_whole()
-        for last in (4, 3):
-            main.kubectl("scale", "statefulset/main", f"--replicas={last}")
-            main.kubectl("wait", "--for=delete", f"pod/main-{last}", "--timeout=60s")
-            main.matriarch("main-0", "member", "remove", "--force", f"main-{last}")
-            main.kubectl("delete", "pvc", f"data-main-{last}")
-            main.wait_whole()
-    for spare in set(main.kubernetes.hosts.values()) - {main.host_of(name) for name in main.pods()}:
-        main.kubernetes.power_off(spare)
-        main.kubernetes.forget(spare)
-    assert longest_pause(writer) < LONGEST_PAUSE_S

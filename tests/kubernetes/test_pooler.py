@@ -4,7 +4,7 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from database import BASE, PASSWORD, Database, edit, own_copy
+from database import PASSWORD, SECRETS, Database
 from herd import system
 from kubernetes_cluster import CONTROL
 from machines import until
@@ -28,9 +28,8 @@ server_login_retry = 0.2
 @pytest.fixture(scope="module")
 def main(kubernetes):
     with Database(kubernetes, "pooled") as database, tempfile.TemporaryDirectory() as name:
-        manifests, directory = own_copy(BASE, database.directory / "base"), Path(name)
-        edit(manifests / "node.yml", "\nmatriarch:\n", f"\nmatriarch:\n  pgbouncer: {{hosts: [{CONTROL}], username: postgres, password: {PASSWORD}}}\n")
-        database.kubectl("apply", "-k", manifests)
+        directory = Path(name)
+        database.install({"node": {"matriarch": {"pgbouncer": {"hosts": [CONTROL], "username": "postgres", "password": PASSWORD}}}}, *SECRETS)
         directory.chmod(0o755)
         (directory / "users").write_text(f'"postgres" "{PASSWORD}"\n')
         (directory / "pgbouncer.ini").write_text(SETTINGS.format(service=database.service().host, users=directory / "users"))

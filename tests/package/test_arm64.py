@@ -38,4 +38,4 @@ def test_one_name_has_both_architectures_with_the_programs_of_the_debs(podman, t
 def test_a_node_leads_restarts_its_server_and_stops(podman):
     command = PROJECT / "scripts/with-arm64", "unshare", "--net", PROJECT / "tests/package/one-node", root_for(podman, "arm64")
     said = run(*command, stdout=subprocess.PIPE, text=True, timeout=600).stdout
-    assert "Leader" in said and "written on PostgreSQL 15" in said and "aarch64" in said and said.endswith("shut down\n")
+    assert "Leader" in said and "written on PostgreSQL 17" in said and "aarch64" in said and said.endswith("shut down\n")

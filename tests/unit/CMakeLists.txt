@@ -23,6 +23,7 @@ target_sources(test_ctl PRIVATE net/certificates.cpp)
 matriarch_unit_test(routers   LIBRARIES matriarch_modules)
 matriarch_unit_test(setup     LIBRARIES matriarch_modules)
 target_sources(test_setup PRIVATE host/debian_cluster_test.cpp host/disks_test.cpp host/node_card_test.cpp host/patroni_unit_test.cpp)  # one program less to build
+matriarch_unit_test(pod       LIBRARIES matriarch_modules rapidcheck)
 matriarch_unit_test(tools     LIBRARIES matriarch_modules)
 matriarch_unit_test(operations LIBRARIES matriarch_modules)
 target_compile_definitions(test_operations PRIVATE MATRIARCH_PROJECT_DIR="${PROJECT_SOURCE_DIR}")

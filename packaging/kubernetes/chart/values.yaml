@@ -1,19 +1,72 @@
-# With these values the release "main" has the objects of ../base, whose comments explain them: docs/kubernetes.md
+# Only the image must be set. docs/kubernetes.md has the tasks.
 image: localhost/matriarch
-imagePullPolicy: IfNotPresent
+imagePullPolicy: IfNotPresent  # a node also starts while the registry is away
 imagePullSecrets: []
 
-replicas: 3  # 1, 3 or 5. Before lowering it, see "Tasks" in docs/kubernetes.md
+replicas: 3  # 1, 3 or 5; 0 stops the cluster
 resources:  # with limits.memory at the installation, PostgreSQL's settings follow the limits: docs/reference/sizing.md
-  requests: {cpu: 250m, memory: 512Mi}
-storage:  # fixed at the installation: see "Tasks"
+  requests: {cpu: 250m, memory: 512Mi}  # without any, a busy host starves this Pod and evicts it first
+storage:  # fixed at the installation
   size: 10Gi
   className: ""  # the default class
 
+# The shared configuration, as `matriarch show-config` prints it. The primary applies each change, and restarts what needs that.
+# Keys that you do not set here stay as they are.
+config: {}
+#  postgresql:
+#    parameters: {max_connections: 200}
+
+# A database and its owner. The Secret RELEASE-app gets the password, the URL and the authority.
+app:
+  database: ""
+  owner: ""  # default: as the database
+  existingSecret: ""  # yours, with the key `password`
+
+backup:
+  repository: ""  # s3://BUCKET/PATH, ssh://USER@HOST/PATH, or a /PATH that all Pods have mounted
+  existingSecret: ""  # with AWS_ACCESS_KEY_ID and what else `matriarch backup setup` reads from its environment
+  stanza: ""  # default: the name of the release
+  options: {}  # more for pgBackRest's file
+  schedule: {}  # every, full_every, verify_every, keep: docs/backups.md
+
+# The data of a release that has none. It acts once.
+restoreFrom:
+  repository: ""
+  existingSecret: ""
+  stanza: ""
+  options: {}
+  time: ""  # as in "2030-05-29 14:32:00+02"; default: the end of the archive
+  takeOver: false  # true: that cluster is lost, and this one succeeds it. Else the repository is only read
+
+tls:
+  existingSecret: ""  # PostgreSQL's certificate, as cert-manager makes it. Default: by the cluster's own authority
+  extraNames: []  # for the cluster's own certificates, as that of a load balancer
+  # api: false  # the REST API without TLS. Default: with it, but a release keeps what it has
+clusterDomain: cluster.local
+
+# The Pods make the cluster's own passwords, into the Secret RELEASE-passwords. What you give here takes their place.
+existingSecret: ""  # with any keys of that Secret
+secrets:
+  restapiUsername: ""
+  restapiPassword: ""
+  superuserPassword: ""
+  replicationPassword: ""
+  storeSecret: ""
+
+service:  # that of the primary, and that of the standbys
+  type: ClusterIP
+  annotations: {}
+serviceAccount:
+  annotations: {}
+
 spreadBy: kubernetes.io/hostname  # no two Pods share this label of a host; "" lets them
+affinity: {}  # its podAntiAffinity takes the place of spreadBy
+topologySpreadConstraints: []
 nodeSelector: {}
 tolerations: []
+priorityClassName: ""
 podLabels: {}
+podAnnotations: {}
 podSecurityContext:  # where the platform assigns users, as OpenShift does, set the three numbers to null
   runAsNonRoot: true
   runAsUser: 10001
@@ -21,62 +74,18 @@ podSecurityContext:  # where the platform assigns users, as OpenShift does, set 
   fsGroup: 10001
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
-
-# For certificates, pgBackRest's configuration and the like.
+extraEnv: []
+extraContainers: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# A Secret of yours with the variables of ../base/secrets.env. Without one, all of `secrets` are required.
-existingSecret: ""
-secrets:
-  restapiUsername: operator
-  restapiPassword: ""
-  superuserPassword: ""
-  replicationPassword: ""
-  storeSecret: ""
+podMonitor:  # for the Prometheus operator
+  enabled: false
+  labels: {}
+networkPolicy:
+  enabled: false
+  clients: [{podSelector: {}}]  # who may reach PostgreSQL; by default, this namespace
+  monitors: []  # who may reach the REST API
 
-# The configuration file of all nodes. The chart sets `scope`, `embedded.peers` and `matriarch.kubernetes`.
-node:
-  embedded:
-    listen: '*:7400'  # its own name is not known in time
-
-  restapi:
-    listen: '*:8008'
-
-  # Read once, when the cluster is made. Afterwards: matriarch edit-config
-  bootstrap:
-    dcs:
-      ttl: 12  # bears five seconds without the network or the store
-      loop_wait: 1
-      retry_timeout: 3
-      synchronous_mode: true
-      matriarch:
-        protect_commits: true  # also against cancels, and for change capture
-        failover:
-          takeover: true  # a silent primary is replaced without a wait for the ttl
-          takeover_after: 1300ms  # bears a second of silence of its host
-      postgresql:
-        use_pg_rewind: true
-        pg_hba:
-          - local all all trust  # only this container has the socket
-          - host all all all scram-sha-256
-          - host replication replicator all scram-sha-256
-    initdb:
-      - encoding: UTF8
-      - locale: C.UTF-8
-      - data-checksums
-
-  watchdog:
-    mode: 'off'  # the device is the host's
-
-  postgresql:
-    listen: '*:5432'
-    data_dir: /var/lib/postgresql/data
-    bin_dir: /usr/lib/postgresql/15/bin
-    pgpass: /run/matriarch/pgpass
-    use_unix_socket: true
-    authentication:
-      superuser: {username: postgres}
-      replication: {username: replicator}
-    parameters:  # these win over `matriarch edit-config`
-      unix_socket_directories: /run/postgresql
+# More for each node's own file, over the image's. A change replaces the Pods.
+node: {}

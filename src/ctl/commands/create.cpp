@@ -223,7 +223,7 @@ void open_repository(Context& context, const CreateOptions& options, setup::Plac
                      std::optional<FirstRepository>& repository) {
   const setup::BackupConfiguration configuration = backup_configuration(context, options, place);
   if (::geteuid() != 0) return;
-  repository.emplace(context, configuration);
+  repository.emplace(context.environment(), context.progress(), configuration);
   if (options.from_backup) repository->choose_system(options.target, options.is_drill, place);
 }
 
@@ -252,7 +252,8 @@ std::string permit_of(const CreateOptions& options) {
 void start_on_recovered_data(Context& context, NewNode& node, const CreateOptions& options) {
   value_of(host::write_for_service(permit_of(options), options.recovery));
   const std::string failure = failure_in([&] {
-    FirstRepository(context, backup_configuration(context, options, node.place())).adopt(node.place());
+    FirstRepository(context.environment(), context.progress(), backup_configuration(context, options, node.place()))
+        .adopt(node.place());
     start_and_await_lead(node);
   });
   if (!failure.empty())

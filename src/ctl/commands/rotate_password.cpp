@@ -2,6 +2,7 @@
 #include "ctl/asking/durations.hpp"
 #include "ctl/asking/input.hpp"
 #include "ctl/operations/console.hpp"
+#include "host/pod.hpp"
 #include "setup/passwords.hpp"
 
 namespace matriarch::ctl {
@@ -65,6 +66,9 @@ int run_rotate_password(Context& context, Words words) {
       .rest(rotation.users);
   add_attached(arguments, attached);
   arguments.parse(std::move(words));
+  if (host::is_pod_of_chart(context.environment()))
+    throw Failure{
+        fmt::format("the Pods follow their Secret: kubectl edit secret {}-passwords", context.settings().scope)};
   const auto cluster_name = context.cluster_name(cluster);
   rotation.timeout_ms = duration_of(arguments, "--timeout", timeout, model::Milliseconds{60'000}).count();
   if (password_file && rotation.users.size() != 1) arguments.fail("--password-file is for one user: name it.");

@@ -4,6 +4,7 @@
 #include "ctl/asking/durations.hpp"
 #include "ctl/operations/console.hpp"
 #include "ctl/routing/router_setup.hpp"
+#include "host/pod.hpp"
 #include "operations/tables/next.hpp"
 
 namespace matriarch::ctl {
@@ -66,6 +67,9 @@ int run_rotate_secrets(Context& context, Words words) {
       .flag("--allow-plain-http", renewal.allow_plain_http, "Send secrets to APIs without TLS")
       .flag("--force", force, "Do not ask");
   arguments.parse(std::move(words));
+  if (host::is_pod_of_chart(context.environment()))
+    throw Failure{
+        fmt::format("the Pods follow their Secret: kubectl edit secret {}-passwords", context.settings().scope)};
   renewal.timeout_ms = duration_of(arguments, "--timeout", timeout, model::Milliseconds{60'000}).count();
   Console console(context, context.cluster_name({}));
   return console.carry_out([&] { return renew_secrets(context, console, renewal, force); });

@@ -16,6 +16,7 @@
 #include "model/json_fields.hpp"
 #include "model/store_status.hpp"
 #include "net/http_url.hpp"
+#include "host/pod.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -75,6 +76,18 @@ std::string objection_to_recovery(Context& context, const StoreOperations& store
   }
   if (living.empty() || 2 * (living.size() + 1) <= facts.members.size()) return {};
   return fmt::format("the majority is not lost: the agents of {} answer, and only their stores cannot be reached. Mend the network", fmt::join(living, ", "));
+}
+
+// Its service cannot be stopped by hand. The next start asks the other members again, and recovers.
+void recover_in_pod(Context& context, const StoreOperations& store, bool force, bool risks_two_primaries) {
+  const auto status = model::decode<model::StoreStatus>(answer_of(store.status()));
+  if (status.has_leader || (status.leader_seen && !risks_two_primaries)) throw Failure{"the majority is not lost: the store has a leader. Nothing was changed"};
+  const std::string name = context.settings().name.text;
+  const std::string warning = fmt::format("This starts {0} anew as the only member of a new store, which the other Pods then join. Lost is whatever only they have:\n"
+                                          "do it on the Pod that was in use last, and only when the hosts of the lost ones are off or their volumes are gone.\n", name);
+  if (!ask_first(context, force, warning, "Make a new store of this Pod alone?")) return;
+  answer_of(store.request_recovery(risks_two_primaries));
+  fmt::print(context.out(), "{0} starts anew, and recovers unless another Pod objects: kubectl logs {0}. Then see `matriarch status`\n", name);
 }
 
 }  // namespace
@@ -186,6 +199,7 @@ int run_store_recover(Context& context, Words words) {
   parse_step(arguments, "", std::move(words));
   return tally.carry_out(context.cluster_name({}), [&] {
     const auto store = context.embedded_store();
+    if (host::is_pod_of_chart(context.environment())) return recover_in_pod(context, store, force, risks_two_primaries), 0;
     answer_of(store.check_recovery());
     if (const auto objection = risks_two_primaries ? "" : objection_to_recovery(context, store); !objection.empty()) {
       throw Failure{fmt::format("{}.\nNothing was changed. A recovery would make a second cluster, with a primary of its own; to insist: --risk-two-primaries", objection)};

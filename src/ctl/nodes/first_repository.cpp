@@ -26,6 +26,11 @@ namespace fs = std::filesystem;
 namespace json = boost::json;
 using model::text_at;
 
+// In a Pod it is PostgreSQL's user already.
+bool is_root() {
+  return ::geteuid() == 0;
+}
+
 void patch_shared_configuration(json::object& configuration, const json::object& parameters,
                                 const json::object& more = {}) {
   json::object& dynamic = configuration.at("bootstrap").at("dcs").as_object();
@@ -57,10 +62,23 @@ json::object raised_parameters(const json::object& of_data) {
 
 }  // namespace
 
-FirstRepository::FirstRepository(Context& context, setup::BackupConfiguration configuration)
-    : context_(context), stanza_(configuration.stanza), directory_("/run/matriarch-create-" + random_id()) {
+FirstRepository::FirstRepository(settings::Environment environment, std::ostream& progress,
+                                 setup::BackupConfiguration configuration)
+    : environment_(std::move(environment)),
+      progress_(progress),
+      stanza_(configuration.stanza),
+      directory_((is_root() ? "/run/matriarch-create-" : "/run/matriarch/create-") + random_id()) {
   configuration.server = {{"pg1-path", directory_}};
-  value_of(host::write_for_service(directory_ + "/pgbackrest.conf", value_of(setup::text_of(configuration))));
+  write("pgbackrest.conf", value_of(setup::text_of(configuration)));
+}
+
+std::string FirstRepository::write(const std::string& name, const std::string& text) const {
+  std::string file = directory_ + "/" + name;
+  if (is_root()) return value_of(host::write_for_service(file, text)), file;
+  const auto written =
+      system::make_private_directory(directory_).and_then([&] { return system::write_atomically(file, text); });
+  if (!written) throw Failure{written.error().message()};
+  return file;
 }
 
 FirstRepository::~FirstRepository() {
@@ -70,27 +88,31 @@ FirstRepository::~FirstRepository() {
 
 // In a process of PostgreSQL's user, for as long as it takes.
 json::object FirstRepository::run(const std::string& step, const setup::Place& place) const {
-  auto variables = context_.environment();
+  auto variables = environment_;
   variables.erase("TMPDIR");  // may be root's alone
   variables["PGBACKREST_CONFIG"] = directory_ + "/pgbackrest.conf";
   Words environment;
   for (const auto& [name, value] : variables) environment.push_back(fmt::format("{}={}", name, value));
   std::string line, told;
-  system::Command command{
-      .argv = host::as_service_user({fs::read_symlink("/proc/self/exe"), "first-node", "--step=" + step,
-                                     "--stanza=" + stanza_, "--datadir=" + place.data_dir, "--bindir=" + place.bin_dir,
-                                     "--superuser=postgres", "--rundir=" + directory_,
-                                     "--arguments=" + json::serialize(aim_)}),
-      .environment = environment,
-      .inherits_environment = false,
-      .working_directory = "/",
-      .most_output = 1U << 24U,
-      .shares_terminal = true,
-      .on_error_line = [&](std::string_view latest) { line = latest; }};
+  const Words words{fs::read_symlink("/proc/self/exe"),
+                    "first-node",
+                    "--step=" + step,
+                    "--stanza=" + stanza_,
+                    "--datadir=" + place.data_dir,
+                    "--bindir=" + place.bin_dir,
+                    "--superuser=postgres",
+                    "--rundir=" + directory_,
+                    "--arguments=" + json::serialize(aim_)};
+  system::Command command{.argv = is_root() ? host::as_service_user(words) : words,
+                          .environment = environment,
+                          .inherits_environment = false,
+                          .working_directory = "/",
+                          .most_output = 1U << 24U,
+                          .shares_terminal = true,
+                          .on_error_line = [&](std::string_view latest) { line = latest; }};
   int seconds = 0;
   const auto ended = system::run(std::move(command), system::kNoLimit, [&] {
-    if (++seconds % 3 == 0 && std::exchange(told, line) != line)
-      (context_.progress() << "    " << line << '\n').flush();
+    if (++seconds % 3 == 0 && std::exchange(told, line) != line) (progress_ << "    " << line << '\n').flush();
   });
   if (!ended) throw Failure{ended.error().message()};
   const auto news = model::read_json(ended->output);
@@ -100,8 +122,8 @@ json::object FirstRepository::run(const std::string& step, const setup::Place& p
   return news->at("result").as_object();
 }
 
-void FirstRepository::require_unused(const setup::Place& place) {
-  if (!run("look", place).empty())
+void FirstRepository::require_unused(const setup::Place& place) const {
+  if (has_backups(place))
     throw Failure{fmt::format(
         "the repository has backups of another cluster {}: choose another place or --stanza, or --from-backup",
         stanza_)};
@@ -124,10 +146,11 @@ void FirstRepository::choose_system(const json::object& target, bool is_drill, s
 
 // This host does not have their certificate authority, and asks nothing secret.
 void FirstRepository::require_silence() const {
-  const auto calls = make_member_calls(context_.io().get_executor(), {}, true);
+  boost::asio::io_context io;
+  const auto calls = make_member_calls(io.get_executor(), {}, true);
   for (const std::string& url : json::value_to<Words>(aim_.at("members"))) {
     const auto answer =
-        context_.wait(calls->call({.api_url = url, .endpoint = "patroni", .timeout = std::chrono::seconds(2)}));
+        net::result_of(io, calls->call({.api_url = url, .endpoint = "patroni", .timeout = std::chrono::seconds(2)}));
     if (text_at(object_in(answer), "database_system_identifier") != text_at(aim_, "system_id") || !answer) continue;
     throw Failure{
         fmt::format("a member of that cluster still answers, at {}, and two clusters must not write to one repository. "
@@ -140,15 +163,15 @@ void FirstRepository::plan(const setup::Place& place) {
   const bool is_drill = aim_.at("is_drill") == true;
   if (!is_drill) require_silence();
   for (const auto& [key, value] : run("plan", place)) aim_[key] = value;
-  fmt::print(context_.progress(), "The data is that of {}. {}\n",
+  fmt::print(progress_, "The data is that of {}. {}\n",
              operations::target_text(operations::decode<operations::RecoveryTarget>(aim_)),
              text_at(aim_.at("plan").as_object(), "says"));
   if (const std::string later = text_at(aim_, "upgraded_to"); !later.empty())
-    fmt::print(context_.progress(),
+    fmt::print(progress_,
                "That is before the cluster went to PostgreSQL {}: nothing of the time after that is recovered.\n",
                later);
   fmt::print(
-      context_.progress(),
+      progress_,
       "Replication slots and the rows of unlogged tables are lost. It gets the last shared configuration and pg_hba, "
       "and new passwords for postgres, replicator and rewinder.\n{}\n",
       is_drill
@@ -159,9 +182,7 @@ void FirstRepository::plan(const setup::Place& place) {
 
 void FirstRepository::recover(const setup::Place& place, json::object& configuration, bool keeps_pace) {
   // Everybody can read a command line.
-  const std::string logins = directory_ + "/logins.json";
-  value_of(host::write_for_service(logins, json::serialize(configuration.at("postgresql").at("authentication"))));
-  aim_["file_of_logins"] = logins;
+  aim_["file_of_logins"] = write("logins.json", json::serialize(configuration.at("postgresql").at("authentication")));
   json::object recovered;
   if (const std::string failure = failure_in([&] { recovered = run("recover", place); }); !failure.empty())
     throw Failure{fmt::format("{}\nWhat was fetched stays in {}/{}, and the same command uses it again", failure,
@@ -175,7 +196,7 @@ void FirstRepository::recover(const setup::Place& place, json::object& configura
   patch_shared_configuration(configuration, recovered.at("parameters").as_object());
   if (aim_.at("is_drill") == true) make_drill(configuration, stanza_);
   for (const std::string& warning : json::value_to<Words>(recovered.at("warnings")))
-    fmt::print(context_.progress(), "Warning: {}.\n", warning);
+    fmt::print(progress_, "Warning: {}.\n", warning);
 }
 
 void begin_from_backup(json::object& configuration, const setup::Place& place, const std::string& stanza,

@@ -1,4 +1,4 @@
-// `create` with a repository: a look at it before anything is written, and the recovery of --from-backup.
+// A repository before there is a cluster: a look at it, and the recovery of `create --from-backup` or of a Pod.
 #pragma once
 
 #include "ctl/nodes/new_node.hpp"
@@ -9,13 +9,14 @@ namespace matriarch::ctl {
 // Everything throws Failure. The repository is reached by a file of its own, which goes with this object.
 class FirstRepository {
  public:
-  FirstRepository(Context& context, setup::BackupConfiguration configuration);
+  FirstRepository(settings::Environment environment, std::ostream& progress, setup::BackupConfiguration configuration);
   FirstRepository(const FirstRepository&) = delete;
   FirstRepository& operator=(const FirstRepository&) = delete;
   ~FirstRepository();
 
+  bool has_backups(const setup::Place& place = {}) const { return !run("look", place).empty(); }
   // A new cluster must not share its stanza with the backups of another.
-  void require_unused(const setup::Place& place);
+  void require_unused(const setup::Place& place) const;
 
   // Finds the system that `target` lies in, and programs for it unless the place has some.
   void choose_system(const boost::json::object& target, bool is_drill, setup::Place& place);
@@ -32,8 +33,11 @@ class FirstRepository {
  private:
   boost::json::object run(const std::string& step, const setup::Place& place) const;
   void require_silence() const;
+  // Into its directory, for PostgreSQL's user alone. Returns the path.
+  std::string write(const std::string& name, const std::string& text) const;
 
-  Context& context_;
+  settings::Environment environment_;
+  std::ostream& progress_;
   std::string stanza_, directory_;
   boost::json::object aim_;
 };

@@ -25,6 +25,7 @@ struct StoreOperations {
   std::function<StoreAnswer<void>()> check_recovery;  // could it be done now?
   std::function<StoreAnswer<std::string>()> objection_to_recovery;  // of the other members; empty: none
   std::function<StoreAnswer<void>()> recover;
+  std::function<StoreAnswer<void>(bool risks_two_primaries)> request_recovery;  // in a Pod, which then starts anew
   std::function<std::string()> why_ended;  // the store or the agent of this node; empty: it has left no reason
 };
 

@@ -1,4 +1,4 @@
-"""The StatefulSet of packaging/kubernetes/base, with the test as its controller, kubelet and DNS. Needs root.
+"""The StatefulSet of tests/kubernetes/released-manifests, with the test as its controller, kubelet and DNS. Needs root.
 
 A Pod runs with the file and the variables of the manifests, in namespaces of its own for network and mounts, at a new address each time.
 """
@@ -14,7 +14,7 @@ from .kubernetes import PROJECT, TOKEN_OF_NODES, KubernetesHerd
 from .network import Place, ip
 from .node import PASSWORDS, Node
 
-BASE = PROJECT / "packaging/kubernetes/base"
+BASE = PROJECT / "tests/kubernetes/released-manifests"
 # Arguments: the herd's directory, the Pod's volume, its command.
 MOUNTS = """set -e
 mount --bind "$1/hosts" /etc/hosts

@@ -74,7 +74,7 @@ TEST(Examples, Kubernetes) {
 }
 
 TEST(Examples, PodsWithTheEmbeddedStore) {
-  const auto effective = settings_of(source_folder() / "packaging/kubernetes/base/node.yml", {{"PATRONI_NAME", "main-0"},
+  const auto effective = settings_of(source_folder() / "tests/kubernetes/released-manifests/node.yml", {{"PATRONI_NAME", "main-0"},
                                                                                              {"MATRIARCH_EMBEDDED_ADVERTISE", "main-0.main-nodes:7400"},
                                                                                              {"MATRIARCH_EMBEDDED_SECRET", "s"},
                                                                                              {"PATRONI_RESTAPI_CONNECT_ADDRESS", "main-0.main-nodes:8008"},

@@ -1,3 +1,4 @@
+# One Pod at a time leaves its host for maintenance, so that the store keeps its majority.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -5,4 +6,4 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {application: matriarch, cluster-name: {{ .Release.Name | quote }} }
+    matchLabels: {{ include "matriarch.labels" . }}

@@ -1,31 +1,32 @@
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ .Release.Name | quote }}
-  labels: {application: matriarch, cluster-name: {{ .Release.Name | quote }} }
-spec:
-  selector: {application: matriarch, cluster-name: {{ .Release.Name | quote }}, role: primary}
-  publishNotReadyAddresses: true
-  ports: [{name: postgresql, port: 5432}]
+{{- range $role, $name := dict "primary" .Release.Name "replica" (print .Release.Name "-replicas") }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-replicas
-  labels: {application: matriarch, cluster-name: {{ .Release.Name | quote }} }
+  name: {{ $name | quote }}
+  labels: {{ include "matriarch.labels" $ }}
+  {{- with ($.Values.service).annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
-  selector: {application: matriarch, cluster-name: {{ .Release.Name | quote }}, role: replica}
+  type: {{ ($.Values.service).type | default "ClusterIP" }}
+  selector: {{ set (include "matriarch.labels" $ | fromJson) "role" $role | toJson }}
+  {{- if eq $role "primary" }}
+  publishNotReadyAddresses: true  # a primary whose store hangs is not ready, and serves while it has its lease
+  {{- end }}
   ports: [{name: postgresql, port: 5432}]
+{{- end }}
 ---
+# The names by which the nodes reach each other, also before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}-nodes
-  labels: {application: matriarch, cluster-name: {{ .Release.Name | quote }} }
+  labels: {{ include "matriarch.labels" . }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {application: matriarch, cluster-name: {{ .Release.Name | quote }} }
+  selector: {{ include "matriarch.labels" . }}
   ports:
     - {name: postgresql, port: 5432}
     - {name: store, port: 7400}

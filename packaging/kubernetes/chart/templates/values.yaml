@@ -1,0 +1,24 @@
+{{- $name := .Release.Name }}
+{{- $schedule := dict }}
+{{- with (.Values.backup).schedule }}{{ $schedule = dict "matriarch" (dict "backup" .) }}{{ end }}
+{{- $app := .Values.app | default dict }}
+# What the Pods follow. They read it from the API, so a change needs no new Pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-values
+data:
+  values.json: |
+    {{- dict
+      "node" (include "matriarch.node" . | fromJson)
+      "config" (mergeOverwrite (deepCopy (.Values.config | default dict)) $schedule)
+      "app" (dict "database" ($app.database | default "") "owner" ($app.owner | default $app.database | default "") "secret" ($app.existingSecret | default ""))
+      "backup" (omit (include "matriarch.repository" (list .Values.backup $name) | fromJson) "time" "takes_over")
+      "restore" (include "matriarch.repository" (list .Values.restoreFrom $name) | fromJson)
+      "passwords_secret" (include "matriarch.passwordsSecret" .)
+      "certificate_secret" ((.Values.tls).existingSecret | default "")
+      "extra_names" ((.Values.tls).extraNames | default list)
+      "cluster_domain" (.Values.clusterDomain | default "cluster.local")
+      "api_has_tls" (not (empty (include "matriarch.apiHasTls" .)))
+      "most_pods" (int (include "matriarch.mostPods" .))
+      | toPrettyJson | nindent 4 }}

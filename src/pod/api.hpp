@@ -1,0 +1,59 @@
+// The objects of Kubernetes, for code that blocks. Everything throws Failed.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <map>
+#include <set>
+
+#include "operations/steps/node.hpp"
+#include "store/kubernetes/client.hpp"
+
+namespace matriarch::pod {
+
+namespace fs = std::filesystem;
+namespace json = boost::json;
+using operations::Failed;
+using operations::must;
+using operations::Texts;
+using operations::Words;
+
+struct Secret {
+  std::string name, version;
+  Texts data;
+
+  std::string operator[](const std::string& key) const { return data.contains(key) ? data.at(key) : ""; }
+};
+
+class Api {
+ public:
+  explicit Api(std::string name_space);
+
+  // `kind` as in "pods". Empty: there is none. The object is watched, and read again only after it has changed.
+  json::object find(const std::string& kind, const std::string& name);
+  json::object get(const std::string& kind, const std::string& name);
+  bool exists(const std::string& kind, const std::string& name);  // without a watch
+  Secret secret(const std::string& name);
+
+  // Writes the keys that `wanted` returns, unless they have those values. It is asked again if somebody else was first.
+  Secret fill(const std::string& name, const std::function<Texts(const Secret&)>& wanted);
+  void annotate(const std::string& pod, const std::string& key, const std::string& value);
+
+  // Whether an object that was found has changed within that time, or since the last call.
+  bool await_change(model::Milliseconds limit);
+  boost::asio::io_context& io() { return io_; }
+
+ private:
+  std::string path_of(const std::string& kind) const;
+  json::object read(const std::string& path);
+  bool patch(const std::string& path, const json::object& change);
+  boost::asio::awaitable<void> watch(std::string kind, std::string name);
+
+  std::string name_space_;
+  std::map<std::string, json::object> known_;  // by path
+  std::set<std::string> watched_;
+  bool has_changed_ = false;
+  boost::asio::io_context io_;
+  std::shared_ptr<store::kubernetes::Client> client_;
+};
+
+}  // namespace matriarch::pod

@@ -1,0 +1,87 @@
+#include "pod/application.hpp"
+
+#include "model/placeholders.hpp"
+#include "net/percent.hpp"
+#include "operations/steps/session.hpp"
+#include "pod/certificates.hpp"
+#include "pod/passwords.hpp"
+#include "postgres/logins/users.hpp"
+#include "setup/node_file.hpp"
+#include "setup/passwords.hpp"
+
+namespace matriarch::pod {
+namespace {
+
+using operations::sql_literal;
+
+constexpr const char* kMarkOfOwner = "matriarch: app.owner of the values";
+
+std::string password_of_owner(Pod& pod, const Application& app) {
+  const auto make = [](const Secret& present) {
+    return present["password"].empty() ? Texts{{"password", must(setup::make_password())}} : Texts();
+  };
+  const Secret secret = app.secret.empty() ? pod.api.fill(pod.release + "-app", make) : pod.api.secret(app.secret);
+  std::string password = without_line_end(secret["password"]);
+  if (password.empty() || model::is_placeholder(password))
+    throw Failed(fmt::format("the Secret {} has no key `password`, or only a placeholder there", secret.name));
+  return password;
+}
+
+void make_owner(operations::Session& session, const model::Credentials& owner) {
+  const auto found = session.ask(fmt::format(
+      "SELECT rolpassword, pg_catalog.shobj_description(oid, 'pg_authid') FROM pg_catalog.pg_authid WHERE rolname = {}",
+      sql_literal(owner.username)));
+  if (!found.empty() && setup::verifies(found[0][0], owner.username, owner.password)) return;
+  const std::string mark = fmt::format("COMMENT ON ROLE {} IS {}", session.connection().identifier(owner.username),
+                                       sql_literal(kMarkOfOwner));
+  if (!found.empty() && found[0][1] != kMarkOfOwner)
+    throw Failed(fmt::format("the role {} exists with another password. Name another app.owner, or hand it over by: {}",
+                             owner.username, mark));
+  session.ask("BEGIN");
+  session.await(postgres::make_role(session.connection(), owner, "", postgres::deadline_in(std::chrono::seconds(30))));
+  session.ask(mark + "; COMMIT");
+  say(fmt::format("the role {} has got the password of its Secret", owner.username));
+}
+
+void make_database(operations::Session& session, const Application& app) {
+  const Words owner =
+      session.ask_column("SELECT pg_catalog.pg_get_userbyid(datdba) FROM pg_catalog.pg_database WHERE datname = " +
+                         sql_literal(app.database));
+  const postgres::Connection& connection = session.connection();
+  const std::string database = connection.identifier(app.database), role = connection.identifier(app.owner);
+  if (owner.empty()) session.ask(fmt::format("CREATE DATABASE {} OWNER {}", database, role));
+  if (!owner.empty() && owner.front() != app.owner)
+    throw Failed(
+        fmt::format("the database {} belongs to {}. Name that as app.owner, or run: ALTER DATABASE {} OWNER TO {}",
+                    app.database, owner.front(), database, role));
+}
+
+}  // namespace
+
+void follow_application(Pod& pod, const model::Settings& settings) {
+  const Values values = pod.values();
+  const Application& app = values.app;
+  if (app.database.empty()) return;
+  const model::Credentials owner{app.owner, password_of_owner(pod, app), {}};
+  operations::Session session(own_login(settings));
+  session.await(postgres::silence_logging(session.connection(), postgres::deadline_in(std::chrono::seconds(30))));
+  make_owner(session, owner);
+  make_database(session, app);
+  const std::string host = fmt::format("{}.{}.svc", pod.release, pod.name_space);
+  const std::string url =
+      fmt::format("postgresql://{}:{}@{}:5432/{}?sslmode=verify-full", net::percent_encode(app.owner),
+                  net::percent_encode(owner.password), host, net::percent_encode(app.database));
+  const Texts told{{"url", url},
+                   {"host", host},
+                   {"port", "5432"},
+                   {"dbname", app.database},
+                   {"username", app.owner},
+                   {"ca.crt", authority_for_clients(pod)}};
+  pod.api.fill(pod.release + "-app", [&](const Secret&) {
+    Texts wanted = told;
+    if (!app.secret.empty()) wanted["password"] = owner.password;
+    return wanted;
+  });
+}
+
+}  // namespace matriarch::pod

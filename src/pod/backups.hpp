@@ -1,0 +1,18 @@
+// The repositories that the values name.
+#pragma once
+
+#include "pod/pod.hpp"
+#include "setup/backup_repository.hpp"
+
+namespace matriarch::pod {
+
+// With the keys of its Secret.
+setup::BackupConfiguration configuration_of(Pod& pod, const Repository& repository);
+
+// Gives a new volume pgBackRest's file. The members replace it if they have a newer one.
+void begin_backup_file(Pod& pod, const model::Settings& settings);
+
+// On the primary: runs `backup setup` when the repository, its options or its Secret have changed.
+void follow_backups(Pod& pod, const model::Cluster& cluster);
+
+}  // namespace matriarch::pod

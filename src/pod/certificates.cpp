@@ -1,0 +1,63 @@
+#include "pod/certificates.hpp"
+
+#include "pod/node_file.hpp"
+#include "setup/certificates.hpp"
+
+namespace matriarch::pod {
+namespace {
+
+constexpr const char* kAuthorityKeyFile = "tls/ca.key";
+
+// One that was deleted comes back from this Pod's volume: clients trust it.
+setup::Authority cluster_authority(Pod& pod) {
+  const Secret secret = pod.api.fill(pod.release + "-authority", [](const Secret& present) {
+    if (!present["ca.crt"].empty() && !present["ca.key"].empty()) return Texts();
+    setup::Authority own{read_own(kAuthorityFile), read_own(kAuthorityKeyFile)};
+    if (own.certificate.empty() || own.key.empty()) own = must(setup::make_authority());
+    return Texts{{"ca.crt", own.certificate}, {"ca.key", own.key}};
+  });
+  return {secret["ca.crt"], secret["ca.key"]};
+}
+
+// Key and certificate share a file, so that nobody reads the one without the other.
+std::string own_pair(const Pod& pod, const Values& values, const setup::Authority& authority) {
+  Words names = values.extra_names;
+  for (const std::string& host :
+       {pod.release, pod.release + "-replicas", fmt::format("{}.{}-nodes", pod.name, pod.release)}) {
+    const std::string in_namespace = fmt::format("{}.{}", host, pod.name_space);
+    names.insert(names.end(), {host, in_namespace, in_namespace + ".svc",
+                               fmt::format("{}.svc.{}", in_namespace, values.cluster_domain)});
+  }
+  const std::string present = read_own(kApiPairFile);
+  if (setup::is_signed_by(present, authority) && operations::without(names, setup::hosts_in(present)).empty())
+    return present;
+  const std::string key = must(setup::make_key());
+  return must(setup::sign(must(setup::make_request(key)), {pod.name, names}, authority)) + key;
+}
+
+std::string pair_of_user(const Secret& secret) {
+  if (secret["tls.crt"].empty() || secret["tls.key"].empty())
+    throw Failed(fmt::format("the Secret {} lacks tls.crt or tls.key", secret.name));
+  return secret["tls.crt"] + "\n" + secret["tls.key"];
+}
+
+}  // namespace
+
+bool follow_certificates(Pod& pod) {
+  const Values values = pod.values();
+  const setup::Authority authority = cluster_authority(pod);
+  const std::string own = own_pair(pod, values, authority);
+  const std::string of_server =
+      values.certificate_secret.empty() ? own : pair_of_user(pod.api.secret(values.certificate_secret));
+  const std::array written{write_own(kAuthorityFile, authority.certificate),
+                           write_own(kAuthorityKeyFile, authority.key), write_own(kApiPairFile, own),
+                           write_own(kServerPairFile, of_server)};
+  return std::ranges::count(written, true) > 0;
+}
+
+std::string authority_for_clients(Pod& pod) {
+  const std::string of_user = pod.values().certificate_secret;
+  return of_user.empty() ? pod.noted("ca.crt") : pod.api.secret(of_user)["ca.crt"];
+}
+
+}  // namespace matriarch::pod

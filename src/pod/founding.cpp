@@ -1,0 +1,132 @@
+#include "pod/founding.hpp"
+
+#include <iostream>
+
+#include "ctl/nodes/first_repository.hpp"
+#include "model/json_fields.hpp"
+#include "model/json_text.hpp"
+#include "model/placeholders.hpp"
+#include "model/timestamp.hpp"
+#include "operations/model/backup_steps.hpp"
+#include "pod/backups.hpp"
+#include "pod/membership.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::pod {
+namespace {
+
+constexpr const char *kRestored = "restored", *kRestoredFile = "restored.json";
+
+template <typename Work>
+std::string failure_with_repository(const Work& work) {
+  std::string of_command;
+  const std::string own = operations::failure_of([&] { of_command = ctl::failure_in(work); });
+  return own + of_command;
+}
+
+// That of the values, or one that the user has mounted pgBackRest's file for.
+std::optional<setup::BackupConfiguration> own_repository(Pod& pod) {
+  if (const Repository named = pod.values().backup; !named.repository.empty()) return configuration_of(pod, named);
+  const auto file = setup::read_backup_file(pod.environment);
+  if (!file || !file->has_stanza) return std::nullopt;
+  return setup::BackupConfiguration{pod.release, file->options, {}};
+}
+
+std::string objection_of_repository(Pod& pod) {
+  bool has_backups = false;
+  const std::string failure = failure_with_repository([&] {
+    const auto repository = own_repository(pod);
+    has_backups = repository && ctl::FirstRepository(pod.environment, std::cerr, *repository).has_backups();
+  });
+  if (!failure.empty()) return "no cluster is founded before it is known whether the repository has one: " + failure;
+  return has_backups ? "the repository has backups of this cluster, so no empty one is founded. Set restoreFrom in the "
+                       "values. To begin empty, give backup another repository or stanza"
+                     : "";
+}
+
+json::object target_of(const RestoreSource& source) {
+  if (source.time.empty()) return model::encode(operations::RecoveryTarget());
+  const auto time = model::parse_timestamp(source.time);
+  if (!time)
+    throw Failed(
+        fmt::format("restoreFrom.time is '{}', and no time with a zone, as in 2030-05-29 14:32:00+02", source.time));
+  return model::encode(operations::RecoveryTarget{"time", model::format_timestamp(*time, {}, ' ')});
+}
+
+// Returns the sections of the node's file that go with that data.
+json::object recover(Pod& pod, const json::object& node, const model::Settings& settings) {
+  const RestoreSource source = pod.values().restore;
+  const model::PostgresSettings& own = settings.postgresql;
+  const auto login = [](const model::Credentials& role) {
+    return json::object{{"username", role.username}, {"password", role.password}};
+  };
+  json::object configuration = node;
+  configuration.at("postgresql").as_object()["authentication"] = {
+      {"superuser", login(own.superuser)},
+      {"replication", login(own.replication)},
+      {"rewind", login(own.rewind.value_or(own.superuser))}};
+  setup::Place place;
+  place.data_dir = own.data_dir;
+  must(system::make_private_directory(own.data_dir));
+  ctl::FirstRepository repository(pod.environment, std::cerr, configuration_of(pod, source));
+  repository.choose_system(target_of(source), !source.takes_over, place);
+  repository.plan(place);
+  ctl::begin_from_backup(configuration, place, source.stanza, !source.takes_over);
+  repository.recover(place, configuration, false);
+  return {{"bootstrap", configuration.at("bootstrap")}, {"bin_dir", place.bin_dir}};
+}
+
+bool has_recovered(Pod& pod, const model::Settings& settings) {
+  return model::text_at(model::read_json(read_own(kRestoredFile)), "of") == pending_restore(pod) &&
+         fs::exists(fs::path(settings.postgresql.data_dir) / setup::kRecoveredData);
+}
+
+}  // namespace
+
+std::string pending_restore(Pod& pod) {
+  const RestoreSource source = pod.values().restore;
+  const std::string text = fmt::format("{} {} {} {}", source.repository, source.stanza, source.time, source.takes_over);
+  return source.repository.empty() || pod.noted(kRestored) == text ? "" : text;
+}
+
+void end_pending_restore(Pod& pod) {
+  if (const std::string text = pending_restore(pod); !text.empty()) pod.note(kRestored, text);
+  if (pod.values().restore.repository.empty()) pod.note(kRestored, "");
+}
+
+std::string why_not_to_found(Pod& pod, const model::Settings& settings) {
+  if (const std::string keys = model::keys_with_placeholders(settings); !keys.empty())
+    return "no cluster is founded with CHANGE-ME as a secret: change the Secret, for " + keys;
+  if (has_data(settings))
+    return fmt::format(
+        "this Pod has data, so it only joins a cluster. If all other volumes are lost: kubectl exec -it {} -- "
+        "matriarch store recover",
+        pod.name);
+  for (int ordinal = pod.replicas(), most = pod.values().most_pods; ordinal < most; ++ordinal) {
+    if (const std::string claim = "data-" + pod.name_of(ordinal); pod.api.exists("persistentvolumeclaims", claim))
+      return fmt::format(
+          "the claim {} may have the cluster, so none is founded: raise replicas to {}, or delete that claim", claim,
+          ordinal + 1);
+  }
+  if (pending_restore(pod).empty()) return objection_of_repository(pod);
+  if (pod.name != pod.name_of(0) || has_recovered(pod, settings)) return "";
+  return "the restore has failed, and is tried again when the values or their Secrets change, or this Pod is "
+         "deleted: " +
+         model::text_at(model::read_json(read_own(kRestoredFile)), "failure");
+}
+
+void prepare_restore(Pod& pod, json::object& node, const model::Settings& settings) {
+  if (pod.name == pod.name_of(0) && !has_recovered(pod, settings)) {
+    json::object outcome;
+    const std::string failure = failure_with_repository([&] { outcome = recover(pod, node, settings); });
+    outcome[failure.empty() ? "of" : "failure"] = failure.empty() ? pending_restore(pod) : failure;
+    write_own(kRestoredFile, json::serialize(outcome));
+  }
+  node.erase("bootstrap");
+  if (!has_recovered(pod, settings)) return;
+  const json::value outcome = json::parse(read_own(kRestoredFile));
+  node["bootstrap"] = outcome.at("bootstrap");
+  node.at("postgresql").as_object()["bin_dir"] = outcome.at("bin_dir");
+}
+
+}  // namespace matriarch::pod

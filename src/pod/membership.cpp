@@ -1,0 +1,89 @@
+#include "pod/membership.hpp"
+
+#include "consensus/membership/identity.hpp"
+#include "host/pod.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::pod {
+namespace {
+
+using consensus::membership::Identity;
+
+// The first lasts as long as the container, so that each start begins with an objection.
+constexpr const char *kMayFoundFile = "/run/matriarch/founding", *kRemovedFile = "removed", *kRecoveryFile = "recover";
+constexpr const char* kRetiredStore = "retired-store";
+constexpr const char* kRiskOption = "--risk-two-primaries";
+
+fs::path store_directory(const model::Settings& settings) {
+  return std::get<model::EmbeddedStoreSettings>(settings.store).data_dir;
+}
+
+Identity identity_of(const model::Settings& settings) {
+  const fs::path file = store_directory(settings) / "identity.json";
+  return fs::exists(file) ? must(consensus::membership::decode_identity(must(system::read_file(file, 1U << 16U))))
+                          : Identity();
+}
+
+// The others are told first: they must not come back as a second cluster.
+void recover_store(Pod& pod, const model::Settings& settings, const std::string& option) {
+  Words words{"store", "recover", "--force"};
+  if (!option.empty()) words.push_back(option);
+  Words trial = words;
+  trial.emplace_back("--dry-run");
+  Pod::command(trial, {host::kReleaseVariable});
+  pod.note(kRetiredStore, fmt::format("{} {}", identity_of(settings).cluster_id, pod.name));
+  Pod::command(words, {host::kReleaseVariable});
+}
+
+}  // namespace
+
+bool is_member(const model::Settings& settings) {
+  return identity_of(settings).standing == consensus::membership::Standing::kMember;
+}
+
+bool has_data(const model::Settings& settings) {
+  return fs::exists(fs::path(settings.postgresql.data_dir) / "PG_VERSION");
+}
+
+std::string objection_to_founding() {
+  return system::read_file(kMayFoundFile, 1U << 16U).value_or("this Pod looks whether there is a cluster already");
+}
+
+void object_to_founding(const std::string& why) {
+  must(system::write_atomically(kMayFoundFile, why));
+}
+
+void note_removal() {
+  write_own(kRemovedFile, "");
+}
+
+void request_recovery(bool risks_two_primaries) {
+  write_own(kRecoveryFile, risks_two_primaries ? kRiskOption : "");
+}
+
+bool is_recovery_requested() {
+  return fs::exists(own_file(kRecoveryFile));
+}
+
+bool is_of_retired_store(Pod& pod, const model::Settings& settings) {
+  const std::string retired = pod.noted(kRetiredStore), own = fmt::format("{} ", identity_of(settings).cluster_id);
+  return retired.starts_with(own) && retired != own + pod.name;
+}
+
+bool settle_membership(Pod& pod, const model::Settings& settings) {
+  if (fs::exists(own_file(kRemovedFile))) {
+    say("this Pod was taken out of the store, and joins it anew");
+    fs::remove(store_directory(settings) / "identity.json");
+    must(system::remove_tree(store_directory(settings)));
+    fs::remove(own_file(kRemovedFile));
+  }
+  if (!is_recovery_requested()) return false;
+  const std::string option = read_own(kRecoveryFile);
+  fs::remove(own_file(kRecoveryFile));
+  if (!is_member(settings)) return has_data(settings);
+  const std::string failure = operations::failure_of([&] { recover_store(pod, settings, option); });
+  if (!failure.empty()) say("the store was not recovered: " + failure);
+  return false;
+}
+
+}  // namespace matriarch::pod

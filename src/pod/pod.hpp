@@ -1,0 +1,58 @@
+// This Pod: its names, its files and its siblings. Everything throws Failed.
+#pragma once
+
+#include "node/configuration/configuration.hpp"
+#include "pod/api.hpp"
+#include "pod/values.hpp"
+
+namespace matriarch::pod {
+
+// Below kHome.
+inline constexpr const char *kNodeDirectory = "node", *kNodeFile = "node/1-node.yml",
+                            *kPasswordsFile = "node/2-passwords.yml";
+
+class Pod {
+ public:
+  Pod();
+
+  const settings::Environment environment;
+  const std::string release, name, name_space;
+  Api api;
+
+  Values values();
+  std::string name_of(int ordinal) const { return fmt::format("{}-{}", release, ordinal); }
+  int replicas();
+  // Whether `member` is a Pod of this release that the StatefulSet does not want any more.
+  bool is_surplus(const std::string& member);
+  // The other Pods that are wanted and ready.
+  std::vector<json::object> ready_siblings();
+  // What the cluster has noted in the Secret RELEASE-authority, which outlives the release and all volumes.
+  std::string noted(const std::string& key) { return api.secret(release + "-authority")[key]; }
+  void note(const std::string& key, const std::string& value);
+
+  // A linearizable read.
+  std::shared_ptr<const model::Cluster> cluster();
+  // Runs one of the operator's commands, with these changes to the environment.
+  static void command(Words words, Words variables = {});
+};
+
+inline fs::path own_file(const std::string& name) {
+  return fs::path(kHome) / name;
+}
+// Empty if there is none.
+std::string read_own(const std::string& name);
+// Returns whether it was different. One that is the same is not written, so that a full volume keeps no Pod from
+// starting.
+bool write_own(const std::string& name, const std::string& content);
+
+// As the node's files are now.
+model::Settings own_settings();
+operations::Login own_login(const model::Settings& settings);
+
+// `path` has dots, as in "metadata.name".
+std::string text_in(const json::object& object, std::string_view path);
+std::string label_of(const json::object& pod, std::string_view label);
+
+void say(const std::string& text);
+
+}  // namespace matriarch::pod

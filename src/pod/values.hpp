@@ -1,0 +1,48 @@
+// What the chart tells its Pods: values.json of the ConfigMap RELEASE-values (templates/values.yaml).
+#pragma once
+
+#include <boost/describe.hpp>
+#include <boost/json.hpp>
+#include <string>
+#include <vector>
+
+namespace matriarch::pod {
+
+struct Repository {
+  std::string repository, stanza;  // no repository: there is none
+  std::string secret;              // with the variables that `backup setup` reads
+  std::vector<std::string> options;
+};
+BOOST_DESCRIBE_STRUCT(Repository, (), (repository, stanza, secret, options))
+
+struct RestoreSource : Repository {
+  std::string time;  // empty: the end of the archive
+  bool takes_over = false;
+};
+BOOST_DESCRIBE_STRUCT(RestoreSource, (Repository), (time, takes_over))
+
+struct Application {
+  std::string database, owner;  // no database: there is none
+  std::string secret;           // the user's, with the password
+};
+BOOST_DESCRIBE_STRUCT(Application, (), (database, owner, secret))
+
+struct Values {
+  boost::json::object node, config;
+  Application app;
+  Repository backup;
+  RestoreSource restore;
+  std::string passwords_secret, certificate_secret;  // the user's; empty: none
+  std::vector<std::string> extra_names;              // for the certificate
+  std::string cluster_domain;
+  bool api_has_tls = true;
+  int most_pods = 0;  // that the Role names
+};
+BOOST_DESCRIBE_STRUCT(Values, (),
+                      (node, config, app, backup, restore, passwords_secret, certificate_secret, extra_names,
+                       cluster_domain, api_has_tls, most_pods))
+
+// The directory of a Pod's own files, on its volume.
+inline constexpr const char* kHome = "/var/lib/postgresql/pod";
+
+}  // namespace matriarch::pod

@@ -1,0 +1,156 @@
+"""Day two of one release, by changes of its values and Secrets alone (docs/kubernetes.md)."""
+import contextlib
+import json
+import ssl
+
+import psycopg2
+import pytest
+from database import LONGEST_PAUSE_S, Database, longest_pause
+from machines import run, until
+
+
+@pytest.fixture(scope="module")
+def main(kubernetes):
+    with Database(kubernetes, "values") as database:
+        database.install({}, "--wait", "--timeout=240s")
+        yield database
+
+
+def uids(main):
+    return {name: (pod["metadata"]["uid"], pod["status"]["containerStatuses"][0]["restartCount"]) for name, pod in main.pods().items()}
+
+
+def all_show(main, parameter, value):
+    def shown(name):
+        with contextlib.suppress(psycopg2.OperationalError):
+            return main.pod(name).query(f"SHOW {parameter}") == [(value,)]
+    until(lambda: all(map(shown, main.pods())), 180, f"all show {parameter} = {value}")
+
+
+def as_application(main, url, **more):
+    """From outside the Pods' name server: the name in the URL is only verified."""
+    (authority := main.directory / "ca.crt").write_text(main.secret("app")["ca.crt"])
+    try:
+        with contextlib.closing(psycopg2.connect(url, hostaddr=main.service().host, sslrootcert=str(authority), **more)) as connection:
+            with connection, connection.cursor() as cursor:
+                cursor.execute("CREATE TABLE IF NOT EXISTS orders (); SELECT current_user, current_database()")
+                return cursor.fetchone()
+    except psycopg2.OperationalError as error:
+        return str(error)
+
+
+def test_with_no_value_it_is_safe(main):
+    main.wait_whole()
+    main.wait_content()
+    passwords = main.secret("passwords")
+    assert len(set(passwords.values())) == 5 and all(len(value) >= 20 for key, value in passwords.items() if "USERNAME" not in key)
+    assert main.service().query("SELECT count(*) FROM pg_stat_ssl JOIN pg_stat_replication USING (pid) WHERE ssl") == [(2,)]
+    assert main.service().query("SELECT current_setting('server_version_num')::int / 10000, current_setting('huge_pages')") == [(17, "off")]
+    with pytest.raises(psycopg2.OperationalError, match="no encryption"):
+        psycopg2.connect(main.service().dsn(), sslmode="disable")
+    for verb, what in ("list", "pods"), ("patch", "pods/another"), ("get", "secrets/another"), ("create", "secrets"):
+        asked = main.kubernetes.try_kubectl("--namespace=values", "auth", "can-i", verb, what, "--as=system:serviceaccount:values:main")
+        assert asked.stdout == "no\n"
+
+
+def test_an_application_gets_a_database_and_a_url(main):
+    main.install({"app": {"database": "Shop & Co", "owner": "shop"}})
+    url = until(lambda: main.secret("app").get("url"), 60, "the Secret has the URL")
+    assert "sslmode=verify-full" in url and as_application(main, url) == ("shop", "Shop & Co")
+    assert "does not match host name" in as_application(main, url, host="another")
+    main.change_secret("app", {"password": "it's new: @/?\n"})
+    new = until(lambda: (now := main.secret("app")["url"]) != url and now, 60, "the URL follows the password")
+    assert as_application(main, new) == ("shop", "Shop & Co") and "authentication failed" in as_application(main, url)
+
+
+def test_a_setting_that_needs_a_restart_comes_into_force_and_goes_again(main):
+    before = uids(main)
+    main.matriarch("main-0", "edit-config", "--force", "--pg=work_mem=7MB", "--pg=lock_timeout=9s")
+    with main.written_to("max_connections is raised") as writer:
+        main.install({"config": {"postgresql": {"parameters": {"max_connections": 150, "work_mem": "11MB"}}}})
+        all_show(main, "max_connections", "150")
+    assert longest_pause(writer) < LONGEST_PAUSE_S
+    all_show(main, "work_mem", "11MB")
+    main.install({"config": {"postgresql": {"parameters": {"max_connections": 150}}}})
+    all_show(main, "work_mem", "7MB")
+    all_show(main, "lock_timeout", "9s")
+    assert uids(main) == before
+    main.wait_content()
+
+
+def test_a_value_that_cannot_be_applied_is_told(main):
+    assert "belongs below `config`" in main.refusal_of({"node": {"bootstrap": {"dcs": {"synchronous_mode": False}}}})
+    good = main.values["config"]
+    main.install({"config": good | {"loop_wait": "soon"}})
+    until(lambda: "cannot follow the values" in (told := main.try_matriarch("main-0", "status")) and "loop_wait" in told, 60, "status names it")
+    main.install({"config": good})
+    main.wait_content()
+
+
+def test_a_narrow_pg_hba_shuts_no_member_out(main):
+    lines = ["hostssl all shop all scram-sha-256", "hostssl all postgres 10.90.0.0/16 scram-sha-256"]
+    with main.written_to("pg_hba is narrowed, and the primary crashes"):
+        main.install({"config": {"postgresql": main.values["config"]["postgresql"] | {"pg_hba": lines}}})
+        until(lambda: main.service().query("SELECT FROM pg_hba_file_rules WHERE address = '10.90.0.0'"), 60, "it is in force")
+        main.wait_content()
+        primary = main.primary()
+        main.kubectl("delete", "pod", primary, "--grace-period=0", "--force")
+        main.wait_replaced(primary)
+    main.wait_content()
+
+
+def test_changed_passwords_break_no_pod(main):
+    former = main.service()
+    with main.written_to("three passwords change") as writer:
+        before = uids(main), main.primary()
+        main.change_secret("passwords", {key: f"new-{key}" for key in ("PATRONI_RESTAPI_PASSWORD", "PATRONI_REPLICATION_PASSWORD", "MATRIARCH_EMBEDDED_SECRET")})
+        until(lambda: all("passwords are those of the Secret" in main.log_of(name) for name in main.pods()), 90, "all have changed")
+    assert writer.errors == [] and (uids(main), main.primary()) == before
+    main.install({"secrets": {"superuserPassword": "by-the-values"}})
+    until(lambda: main.password() == "by-the-values" and "authentication failed" in former.server(), 60, "the former password is void")
+    with main.written_to("each Pod is replaced afterwards"):
+        main.kubectl("rollout", "restart", "statefulset/main")
+    main.wait_content()
+    assert "kubectl edit secret main-passwords" in main.try_matriarch("main-0", "rotate-password", "--force")
+
+
+def test_a_certificate_of_the_user_is_shown_and_renewed(main, tmp_path):
+    def issue(name):
+        run("openssl", "req", "-x509", "-nodes", f"-subj=/CN={name}", "-addext=subjectAltName=DNS:main.values.svc", f"-out={tmp_path}/tls.crt",
+            f"-keyout={tmp_path}/tls.key")
+        data = {file.name: file.read_text() for file in tmp_path.iterdir()} | {"ca.crt": (tmp_path / "tls.crt").read_text()}
+        main.kubectl("apply", "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "own-tls"}, "stringData": data}))
+        return ssl.PEM_cert_to_DER_cert(data["ca.crt"])
+
+    before = uids(main)
+    for name in "first", "second":
+        issued = issue(name)
+        main.install({"tls": {"existingSecret": "own-tls"}})
+        until(lambda: ssl.PEM_cert_to_DER_cert(main.secret("app")["ca.crt"]) == issued, 60, "the application's Secret has the authority")
+        until(lambda: as_application(main, main.secret("app")["url"]) == ("shop", "Shop & Co"), 30, f"the server shows the {name}")
+    assert uids(main) == before
+    main.wait_content()
+
+
+def test_an_update_changes_the_primary_once(main):
+    if main.primary() == "main-2":
+        main.matriarch("main-0", "switchover", "--candidate=main-1", "--force")
+        main.wait_replaced("main-2")
+    timeline = "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)"
+    with main.written_to("all Pods are updated") as writer:
+        [(before,)] = main.service().query(timeline)
+        main.install({"podAnnotations": {"build": "2"}})
+    assert main.service().query(timeline) == [(f"{int(before, 16) + 1:08X}",)] and longest_pause(writer) < LONGEST_PAUSE_S
+
+
+def test_it_is_installed_again_on_its_volumes(main):
+    main.service().query("CREATE TABLE kept AS SELECT 1")
+    url = main.secret("app")["url"]
+    main.helm("uninstall", "main")
+    until(lambda: not main.pods(), 120, "the Pods end")
+    for claim in main.objects("persistentvolumeclaims").values():  # so that the kubelet applies fsGroup again
+        (main.kubernetes.work / claim["spec"]["volumeName"]).chmod(0o700)
+    main.install({"secrets": {"superuserPassword": "while-it-was-away"}})
+    main.wait_whole()
+    assert main.service().query("SELECT * FROM kept") == [(1,)] and as_application(main, url) == ("shop", "Shop & Co")
+    main.wait_content()
