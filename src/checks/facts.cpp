@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "checks/limits.hpp"
 #include "model/neighbours.hpp"
 #include "model/patroni_words.hpp"
 #include "model/quantity.hpp"
@@ -14,16 +15,6 @@ namespace matriarch::checks {
 namespace {
 
 namespace json = boost::json;
-
-// PostgreSQL's manual, "Hot Standby", "Administrator's Overview".
-bool lowers_a_limit(std::string_view name, const json::value& change) {
-  constexpr std::array<std::string_view, 5> kLimits{"max_connections", "max_prepared_transactions",
-                                                    "max_locks_per_transaction", "max_wal_senders",
-                                                    "max_worker_processes"};
-  const auto before = model::parse_integer(model::text_at(change, "old_value"));
-  const auto after = model::parse_integer(model::text_at(change, "new_value"));
-  return std::ranges::count(kLimits, name) > 0 && before && after && *after < *before;
-}
 
 void read_agent(const json::object& own, Answered& answer) {
   static_cast<model::Rehearsal&>(answer) = model::decode<model::Rehearsal>(own);

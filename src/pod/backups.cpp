@@ -20,6 +20,18 @@ std::string name_of_option(const std::string& option) {
   return option.substr(0, option.find('='));
 }
 
+Words assignments_of(Pod& pod, const Repository& repository) {
+  Words words;
+  for (const auto& [name, value] : variables_of(pod, repository)) words.push_back(fmt::format("{}={}", name, value));
+  return words;
+}
+
+std::string record_of(const Repository& repository, const Words& variables) {
+  json::object record = model::encode(repository);
+  record["keys"] = setup::mark_of(fmt::format("{}", fmt::join(variables, "\n")));
+  return json::serialize(record);
+}
+
 }  // namespace
 
 setup::BackupConfiguration configuration_of(Pod& pod, const Repository& repository) {
@@ -40,23 +52,27 @@ void begin_backup_file(Pod& pod, const model::Settings& settings) {
   }
 }
 
-void follow_backups(Pod& pod, const model::Cluster& cluster) {
+bool has_backups(const model::Cluster& cluster) {
+  return !text_in(cluster.configuration(), "matriarch.backup.stanza").empty();
+}
+
+bool needs_backup_setup(Pod& pod, const model::Cluster& cluster) {
   const Repository wanted = pod.values().backup;
-  if (wanted.repository.empty()) return;
-  Words variables;
-  for (const auto& [name, value] : variables_of(pod, wanted)) variables.push_back(fmt::format("{}={}", name, value));
-  json::object record = model::encode(wanted);
-  record["keys"] = setup::mark_of(fmt::format("{}", fmt::join(variables, "\n")));
-  const std::string before = pod.noted(kSetUp);
-  if (before == json::serialize(record) && !text_in(cluster.configuration(), "matriarch.backup.stanza").empty()) return;
+  return !wanted.repository.empty() &&
+         (!has_backups(cluster) || pod.noted(kSetUp) != record_of(wanted, assignments_of(pod, wanted)));
+}
+
+void set_up_backups(Pod& pod) {
+  const Repository wanted = pod.values().backup;
+  const Words variables = assignments_of(pod, wanted);
   Words words{"backup", "setup", "--force", "--repo=" + wanted.repository, "--stanza=" + wanted.stanza};
-  for (const std::string& option : model::decode<Repository>(model::read_json(before)).options) {
+  for (const std::string& option : model::decode<Repository>(model::read_json(pod.noted(kSetUp))).options) {
     if (std::ranges::count(wanted.options, name_of_option(option), name_of_option) == 0)
       words.push_back(fmt::format("--option={}=", name_of_option(option)));
   }
   for (const std::string& option : wanted.options) words.push_back("--option=" + option);
   Pod::command(words, variables);
-  pod.note(kSetUp, json::serialize(record));
+  pod.note(kSetUp, record_of(wanted, variables));
 }
 
 }  // namespace matriarch::pod

@@ -12,7 +12,9 @@ setup::BackupConfiguration configuration_of(Pod& pod, const Repository& reposito
 // Gives a new volume pgBackRest's file. The members replace it if they have a newer one.
 void begin_backup_file(Pod& pod, const model::Settings& settings);
 
-// On the primary: runs `backup setup` when the repository, its options or its Secret have changed.
-void follow_backups(Pod& pod, const model::Cluster& cluster);
+bool has_backups(const model::Cluster& cluster);
+// Also when the repository, its options or its Secret have changed.
+bool needs_backup_setup(Pod& pod, const model::Cluster& cluster);
+void set_up_backups(Pod& pod);
 
 }  // namespace matriarch::pod

@@ -4,6 +4,8 @@
 #include <csignal>
 #include <thread>
 
+#include "checks/operation.hpp"
+#include "model/backoff.hpp"
 #include "model/json_fields.hpp"
 #include "pod/application.hpp"
 #include "pod/backups.hpp"
@@ -27,21 +29,21 @@ constexpr auto kAtRest = 30s, kAfterNews = 2s;
 constexpr int kLooksAfterNews = 5;  // members tell of a pending restart a moment after the change
 
 // A restart that fails must not be repeated at once: each takes a standby away for a moment.
-class Backoff {
+class Retries {
  public:
   // Repeats the last failure while it rests. Other values end the rest.
   void run(const std::string& values, const std::function<void()>& work) {
-    if (std::exchange(values_, values) != values) failure_.clear();
-    if (!failure_.empty() && Clock::now() < until_) throw Failed(failure_);
-    rest_ = failure_.empty() ? 10s : std::min<std::chrono::seconds>(2 * rest_, 30min);
-    failure_ = operations::failure_of(work);
-    until_ = Clock::now() + rest_;
+    if (std::exchange(values_, values) != values) until_ = Clock::now() + backoff_.after(true);
+    if (Clock::now() >= until_) {
+      failure_ = operations::failure_of(work);
+      until_ = Clock::now() + backoff_.after(failure_.empty());
+    }
     if (!failure_.empty()) throw Failed(failure_);
   }
 
  private:
   std::string values_, failure_;
-  std::chrono::seconds rest_{};
+  model::Backoff backoff_{10s, 30min};
   Clock::time_point until_;
 };
 
@@ -110,10 +112,11 @@ class Follower {
     const auto cluster = pod_.cluster();
     const model::Member* leader = cluster->leader_member();
     if (leader == nullptr || leader->name.text != pod_.name || !leader->is_running() || !cluster->config) return;
-    if (cluster->operation.document.contains("members") || model::flag_at(cluster->configuration(), "pause")) return;
+    if (checks::read_operation(cluster->operation.document).state == checks::OperationNote::State::kRunning) return;
     attempt([&] {
       note_major_version(pod_, settings);
-      end_pending_restore(pod_);
+      note_certificate(pod_, *cluster);
+      note_for_founding(pod_, *cluster);
     });
     if (leader->role == "primary") {
       attempt(store_passwords);
@@ -123,10 +126,25 @@ class Follower {
     attempt([&] { apply_configuration(pod_, *cluster); });
     const Values values = pod_.values();
     const std::string wanted = json::serialize(model::encode(values));
-    attempt([&] { restarts_.run(wanted, [&] { restart_for_values(pod_, *cluster); }); });
-    if (std::ssize(pod_.ready_siblings()) + 1 < pod_.replicas()) return;  // each must try the repository
-    const std::string keys = values.backup.secret.empty() ? "" : pod_.api.secret(values.backup.secret).version;
-    attempt([&] { backups_.run(wanted + keys, [&] { follow_backups(pod_, *cluster); }); });
+    attempt([&] {
+      if (!needs_restart(pod_, *cluster)) return;
+      require_quiet(*cluster, "a restart");
+      restarts_.run(wanted, [&] { restart_for_values(pod_, *cluster); });
+    });
+    attempt([&] {
+      if (!needs_backup_setup(pod_, *cluster)) return;
+      if (!has_backups(*cluster)) require_quiet(*cluster, "the setup of backups");  // it may restart the members
+      const std::string keys = values.backup.secret.empty() ? "" : pod_.api.secret(values.backup.secret).version;
+      backups_.run(wanted + keys, [&] { set_up_backups(pod_); });
+    });
+  }
+
+  void require_quiet(const model::Cluster& cluster, std::string_view what) {
+    const json::object set = pod_.api.get("statefulsets", pod_.release);
+    if (model::flag_at(cluster.configuration(), "pause"))
+      throw Failed(fmt::format("{} waits for the end of the pause", what));
+    if (!all_serve(pod_, cluster) || text_in(set, "status.currentRevision") != text_in(set, "status.updateRevision"))
+      throw Failed(fmt::format("{} waits until all Pods are updated and stream", what));
   }
 
   // Those that ended before they could leave.
@@ -141,7 +159,7 @@ class Follower {
   const pid_t agent_ = ::getppid();
   Pod pod_;
   Words troubles_{""};
-  Backoff restarts_, backups_;
+  Retries restarts_, backups_;
   bool must_start_anew_ = false;
 };
 

@@ -15,7 +15,7 @@
 namespace matriarch::pod {
 namespace {
 
-constexpr const char *kRestored = "restored", *kRestoredFile = "restored.json";
+constexpr const char *kRestored = "restored", *kHadBackups = "had-backups", *kRestoredFile = "restored.json";
 
 template <typename Work>
 std::string failure_with_repository(const Work& work) {
@@ -32,13 +32,22 @@ std::optional<setup::BackupConfiguration> own_repository(Pod& pod) {
   return setup::BackupConfiguration{pod.release, file->options, {}};
 }
 
+std::string command_to_forget(const Pod& pod, const char* note) {
+  return fmt::format(R"(kubectl patch secret {}-authority -p '{{"data": {{"{}": null}}}}')", pod.release, note);
+}
+
 std::string objection_of_repository(Pod& pod) {
-  bool has_backups = false;
+  bool has_backups = false, is_known = false;
   const std::string failure = failure_with_repository([&] {
     const auto repository = own_repository(pod);
+    is_known = repository.has_value();
     has_backups = repository && ctl::FirstRepository(pod.environment, std::cerr, *repository).has_backups();
   });
   if (!failure.empty()) return "no cluster is founded before it is known whether the repository has one: " + failure;
+  if (!is_known && !pod.noted(kHadBackups).empty())
+    return "this cluster had backups, so no empty one is founded. Set backup and restoreFrom in the values. To begin "
+           "empty: " +
+           command_to_forget(pod, kHadBackups);
   return has_backups ? "the repository has backups of this cluster, so no empty one is founded. Set restoreFrom in the "
                        "values. To begin empty, give backup another repository or stanza"
                      : "";
@@ -51,6 +60,16 @@ json::object target_of(const RestoreSource& source) {
     throw Failed(
         fmt::format("restoreFrom.time is '{}', and no time with a zone, as in 2030-05-29 14:32:00+02", source.time));
   return model::encode(operations::RecoveryTarget{"time", model::format_timestamp(*time, {}, ' ')});
+}
+
+// On a host the superuser gets in by the name of its account, which a container's has not. Only this one has the
+// socket.
+void trust_own_socket(json::object& shared, const std::string& superuser) {
+  const json::value line(fmt::format("local all {} trust", superuser));
+  for (auto& entry : shared) {
+    json::array* lines = entry.key().starts_with("pg_hba") ? entry.value().if_array() : nullptr;
+    if (lines != nullptr) lines->insert(lines->begin(), line);
+  }
 }
 
 // Returns the sections of the node's file that go with that data.
@@ -70,9 +89,18 @@ json::object recover(Pod& pod, const json::object& node, const model::Settings& 
   must(system::make_private_directory(own.data_dir));
   ctl::FirstRepository repository(pod.environment, std::cerr, configuration_of(pod, source));
   repository.choose_system(target_of(source), !source.takes_over, place);
+  // The note in the Secret is lost with the namespace, and values that were left as they are would go back in time
+  // again.
+  if (source.takes_over && !source.time.empty() && repository.former_restore() == source.time)
+    throw Failed(
+        "the cluster in this repository was itself restored to that time, and has served since. Take restoreFrom.time "
+        "out for its newest data, or write it in another way to go back there");
   repository.plan(place);
   ctl::begin_from_backup(configuration, place, source.stanza, !source.takes_over);
   repository.recover(place, configuration, false);
+  json::object& dynamic = configuration.at("bootstrap").at("dcs").as_object();
+  trust_own_socket(dynamic.at("postgresql").as_object(), own.superuser.username);
+  if (!source.time.empty()) dynamic.at("matriarch").as_object()["restored_to"] = source.time;
   return {{"bootstrap", configuration.at("bootstrap")}, {"bin_dir", place.bin_dir}};
 }
 
@@ -89,7 +117,8 @@ std::string pending_restore(Pod& pod) {
   return source.repository.empty() || pod.noted(kRestored) == text ? "" : text;
 }
 
-void end_pending_restore(Pod& pod) {
+void note_for_founding(Pod& pod, const model::Cluster& cluster) {
+  pod.note(kHadBackups, has_backups(cluster) ? "yes" : "");
   if (const std::string text = pending_restore(pod); !text.empty()) pod.note(kRestored, text);
   if (pod.values().restore.repository.empty()) pod.note(kRestored, "");
 }
@@ -108,7 +137,10 @@ std::string why_not_to_found(Pod& pod, const model::Settings& settings) {
           "the claim {} may have the cluster, so none is founded: raise replicas to {}, or delete that claim", claim,
           ordinal + 1);
   }
-  if (pending_restore(pod).empty()) return objection_of_repository(pod);
+  if (pod.values().restore.repository.empty()) return objection_of_repository(pod);
+  if (pending_restore(pod).empty())
+    return "a cluster has served with this restoreFrom, and it acts once. Change it, or to have it act again: " +
+           command_to_forget(pod, kRestored);
   if (pod.name != pod.name_of(0) || has_recovered(pod, settings)) return "";
   return "the restore has failed, and is tried again when the values or their Secrets change, or this Pod is "
          "deleted: " +

@@ -24,6 +24,13 @@ Identity identity_of(const model::Settings& settings) {
                           : Identity();
 }
 
+// Kubernetes may see those that this Pod cannot reach.
+void require_no_serving_sibling(Pod& pod) {
+  if (const auto siblings = pod.ready_siblings(); !siblings.empty())
+    throw Failed(fmt::format("{} is ready. If its host is off, wait until Kubernetes knows",
+                             text_in(siblings.front(), "metadata.name")));
+}
+
 // The others are told first: they must not come back as a second cluster.
 void recover_store(Pod& pod, const model::Settings& settings, const std::string& option) {
   Words words{"store", "recover", "--force"};
@@ -80,10 +87,13 @@ bool settle_membership(Pod& pod, const model::Settings& settings) {
   if (!is_recovery_requested()) return false;
   const std::string option = read_own(kRecoveryFile);
   fs::remove(own_file(kRecoveryFile));
-  if (!is_member(settings)) return has_data(settings);
-  const std::string failure = operations::failure_of([&] { recover_store(pod, settings, option); });
+  const bool has_store = is_member(settings);
+  const std::string failure = operations::failure_of([&] {
+    if (option.empty()) require_no_serving_sibling(pod);
+    if (has_store) recover_store(pod, settings, option);
+  });
   if (!failure.empty()) say("the store was not recovered: " + failure);
-  return false;
+  return failure.empty() && !has_store && has_data(settings);
 }
 
 }  // namespace matriarch::pod

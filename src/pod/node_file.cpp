@@ -26,7 +26,7 @@ json::array peers_of(const Placement& place) {
   return peers;
 }
 
-json::object safe_defaults(const Values& values) {
+json::object safe_defaults(const Values& values, const Placement& place) {
   const json::array hba{"local all all trust", "hostssl all all all scram-sha-256",
                         "hostssl replication replicator all scram-sha-256"};
   const json::object parameters{
@@ -35,6 +35,7 @@ json::object safe_defaults(const Values& values) {
       {"embedded", json::object{{"listen", "*:7400"}}},  // its own name is not known in time
       {"postgresql", json::object{{"parameters", parameters}}},
       {"bootstrap", json::object{{"dcs", json::object{{"postgresql", json::object{{"pg_hba", hba}}}}}}}};
+  if (place.shares_certificate) defaults.erase("postgresql");
   if (values.api_has_tls && !model::object_at(values.node, "restapi").contains("certfile")) {
     defaults["restapi"] = {
         {"certfile", in_home(kApiPairFile)}, {"keyfile", in_home(kApiPairFile)}, {"cafile", in_home(kAuthorityFile)}};
@@ -59,7 +60,7 @@ json::object fixed_by_chart(const Placement& place) {
 }  // namespace
 
 json::object node_file(json::object of_image, const Values& values, const Placement& place) {
-  for (const json::object& layer : {safe_defaults(values), values.node, fixed_by_chart(place)})
+  for (const json::object& layer : {safe_defaults(values, place), values.node, fixed_by_chart(place)})
     model::merge_patch(of_image, layer);
   return of_image;
 }

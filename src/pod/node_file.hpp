@@ -12,6 +12,7 @@ inline constexpr const char *kAuthorityFile = "tls/ca.crt", *kApiPairFile = "tls
 struct Placement {
   std::string release, pod;
   int replicas = 0;
+  bool shares_certificate = false;  // the shared configuration names one, which the node's file must not override
 };
 
 // The image's file, then what the chart needs, then `node` of the values. Without passwords, and with bootstrap.dcs as
@@ -21,7 +22,6 @@ boost::json::object node_file(boost::json::object of_image, const Values& values
 // `config`, with the lines that the members need at the head of its pg_hba. `node`: the node's file.
 boost::json::object wanted_configuration(const Values& values, const boost::json::object& node);
 
-// Then the superuser may be shut out, so rewinds have a role of their own.
 bool names_pg_hba(const Values& values);
 
 }  // namespace matriarch::pod

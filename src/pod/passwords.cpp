@@ -64,6 +64,13 @@ bool has_passwords(operations::Session& session, const model::PostgresSettings& 
          (!own.rewind || has_password(session, *own.rewind));
 }
 
+// A pg_hba of the values, or of a backup, may shut the superuser out. It may outlast both, so the role stays.
+bool has_rewind_role(Pod& pod) {
+  constexpr const char* kNote = "rewind-role";
+  if (names_pg_hba(pod.values()) || !pod.values().restore.repository.empty()) pod.note(kNote, "yes");
+  return !pod.noted(kNote).empty();
+}
+
 // A server that does not answer may lack them.
 bool server_has_passwords() {
   bool has_them = false;
@@ -94,7 +101,7 @@ bool follow_passwords(Pod& pod, bool server_runs, const std::function<void()>& r
   const PasswordChange change = next_phase(before, wanted, is_under_way ? phase_of_others(pod, secret) : 0,
                                            is_under_way && server_runs && server_has_passwords());
   write_own(kChangeFile, json::serialize(model::encode(change)));
-  const bool is_new = write_own(kPasswordsFile, settings::to_yaml(sections_with(change, names_pg_hba(pod.values()))));
+  const bool is_new = write_own(kPasswordsFile, settings::to_yaml(sections_with(change, has_rewind_role(pod))));
   if (is_new) reload();
   if (is_under_way && change.phase == PasswordChange::kDone) say("the passwords are those of the Secret now");
   pod.api.annotate(pod.name, kPhaseAnnotation, phase_text(secret, change.phase));

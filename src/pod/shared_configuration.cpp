@@ -1,13 +1,67 @@
 #include "pod/shared_configuration.hpp"
 
+#include "checks/limits.hpp"
+#include "checks/operation.hpp"
 #include "model/json_fields.hpp"
 #include "pod/node_file.hpp"
 #include "pod/owned_keys.hpp"
 #include "pod/start.hpp"
 #include "settings/yaml.hpp"
 #include "system/file.hpp"
+#include "system/wait.hpp"
 
 namespace matriarch::pod {
+namespace {
+
+constexpr const char* kRestartedFor = "restarted-for";
+
+enum class Pending { kLoweredLimit, kOther };
+
+Words members_with(Pending kind, const model::Cluster& cluster) {
+  Words names;
+  for (const auto& [name, member] : cluster.members) {
+    if (std::ranges::any_of(model::object_at(member.data, "pending_restart_reason"), [&](const auto& reason) {
+          return is_parameter_of_values(cluster.configuration(), reason.key()) &&
+                 checks::lowers_a_limit(reason.key(), reason.value()) == (kind == Pending::kLoweredLimit);
+        }))
+      names.push_back(name.text);
+  }
+  return names;
+}
+
+bool has_stopped_restart(Pod& pod, const model::Cluster& cluster) {
+  const checks::OperationNote operation = checks::read_operation(cluster.operation.document);
+  return operation.is_under_way() && operation.kind == "rolling-restart" && !pod.noted(kRestartedFor).empty();
+}
+
+// Once for each set of parameters, whoever is the primary: a setting that stays pending must not move the lead for
+// ever.
+void restart_in_turn(Pod& pod, const model::Cluster& cluster) {
+  const std::string version =
+      fmt::format("{} {}", cluster.initialize.value_or(""), cluster.config.value().revision.value);
+  if (pod.noted(kRestartedFor) == version) throw Failed("a restart is still pending after one of all members");
+  Pod::command({"rolling-restart", "--dry-run"});
+  pod.note(kRestartedFor, version);
+  Pod::command({"rolling-restart", "--force"});
+}
+
+void restart_in_place(Pod& pod, const std::string& name) {
+  Pod::command({"restart", pod.release, name, "--pending", "--force"});
+  for (system::Wait wait(std::chrono::seconds(30), std::chrono::seconds(1)); wait.again();) {
+    const auto cluster = pod.cluster();
+    if (all_serve(pod, *cluster) && !operations::has(members_with(Pending::kLoweredLimit, *cluster), name)) return;
+  }
+  throw Failed(fmt::format("{} does not serve with the lower limit after its restart", name));
+}
+
+}  // namespace
+
+bool all_serve(Pod& pod, const model::Cluster& cluster) {
+  return pod.replicas() <= std::ranges::count_if(cluster.members, [&](const auto& one) {
+           return one.second.is_running() &&
+                  (cluster.is_led_by(one.first) || one.second.replication_state == "streaming");
+         });
+}
 
 void apply_configuration(Pod& pod, const model::Cluster& cluster) {
   const json::object before = cluster.configuration();
@@ -20,17 +74,17 @@ void apply_configuration(Pod& pod, const model::Cluster& cluster) {
   Pod::command({"edit-config", "--force", "--quiet", "--apply", file});
 }
 
+bool needs_restart(Pod& pod, const model::Cluster& cluster) {
+  if (has_stopped_restart(pod, cluster) || !members_with(Pending::kOther, cluster).empty()) return true;
+  pod.note(kRestartedFor, "");
+  return !members_with(Pending::kLoweredLimit, cluster).empty();
+}
+
 void restart_for_values(Pod& pod, const model::Cluster& cluster) {
-  const auto waits_for_values = [&](const auto& member) {
-    return std::ranges::any_of(model::object_at(member.second.data, "pending_restart_reason"), [&](const auto& reason) {
-      return is_parameter_of_values(cluster.configuration(), reason.key());
-    });
-  };
-  if (std::ranges::none_of(cluster.members, waits_for_values)) return;
-  const json::object set = pod.api.get("statefulsets", pod.release);
-  const bool is_rolled_out = text_in(set, "status.currentRevision") == text_in(set, "status.updateRevision");
-  if (!is_rolled_out || std::ssize(pod.ready_siblings()) + 1 < pod.replicas()) return;
-  Pod::command({"rolling-restart", "--force"});
+  if (has_stopped_restart(pod, cluster)) return Pod::command({"operation", "resume"});
+  if (!members_with(Pending::kOther, cluster).empty()) return restart_in_turn(pod, cluster);
+  const Words names = members_with(Pending::kLoweredLimit, cluster);
+  restart_in_place(pod, operations::has(names, pod.name) ? pod.name : names.at(0));
 }
 
 }  // namespace matriarch::pod

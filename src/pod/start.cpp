@@ -2,6 +2,7 @@
 
 #include "host/packages.hpp"
 #include "model/json_fields.hpp"
+#include "model/json_text.hpp"
 #include "model/quantity.hpp"
 #include "pod/backups.hpp"
 #include "pod/certificates.hpp"
@@ -18,7 +19,8 @@
 namespace matriarch::pod {
 namespace {
 
-constexpr const char *kFileOfImage = "/etc/matriarch/node.yml", *kMajorVersion = "major-version";
+constexpr const char *kFileOfImage = "/etc/matriarch/node.yml", *kMajorVersion = "major-version",
+                     *kSharedCertificate = "shared-certificate";
 
 json::object yaml_in(const std::string& file) {
   const auto document = settings::parse_yaml(must(system::read_file(file, 1U << 20U)), file);
@@ -43,6 +45,18 @@ void choose_programs(Pod& pod, json::object& node) {
                              version));
 }
 
+bool names_certificate(const json::object& dynamic) {
+  return model::find_by_path(dynamic, "postgresql.parameters.ssl_cert_file") != nullptr;
+}
+
+// Before the first primary of this chart, only the agent's copy in the data directory tells.
+bool shares_certificate(Pod& pod, const json::object& of_image) {
+  if (!pod.values().certificate_secret.empty()) return false;
+  const auto cached = system::read_file(text_in(of_image, "postgresql.data_dir") + "/patroni.dynamic.json", 1U << 22U);
+  return cached ? names_certificate(model::JsonFields(model::read_json(*cached)).all())
+                : !pod.noted(kSharedCertificate).empty() && !pod.ready_siblings().empty();
+}
+
 // The first start has all that the values say, and needs no restart.
 void plan_first_configuration(const Values& values, json::object& node) {
   json::object& dynamic = node.at("bootstrap").at("dcs").as_object();
@@ -59,7 +73,9 @@ void write_node_file(const json::object& node) {
 void write_files(Pod& pod) {
   const Values values = pod.values();
   const std::string conditions = conditions_of_founding(pod);
-  json::object node = node_file(yaml_in(kFileOfImage), values, {pod.release, pod.name, pod.replicas()});
+  const json::object of_image = yaml_in(kFileOfImage);
+  json::object node =
+      node_file(of_image, values, {pod.release, pod.name, pod.replicas(), shares_certificate(pod, of_image)});
   choose_programs(pod, node);
   follow_certificates(pod);
   while (follow_passwords(pod, false, [] {})) {
@@ -102,6 +118,10 @@ std::string conditions_of_founding(Pod& pod) {
 
 void note_major_version(Pod& pod, const model::Settings& settings) {
   pod.note(kMajorVersion, version_of_data(settings.postgresql.data_dir));
+}
+
+void note_certificate(Pod& pod, const model::Cluster& cluster) {
+  pod.note(kSharedCertificate, names_certificate(cluster.configuration()) ? "yes" : "");
 }
 
 Start prepare_start() {

@@ -12,5 +12,7 @@ inline constexpr const char* kConditionsFile = "founding-conditions";
 
 // On the primary: new volumes get a copy of this version.
 void note_major_version(Pod& pod, const model::Settings& settings);
+// On the primary: whether the shared configuration has a certificate of its own.
+void note_certificate(Pod& pod, const model::Cluster& cluster);
 
 }  // namespace matriarch::pod

@@ -507,6 +507,7 @@ void add_own(Keys& keys) {
     {"matriarch.other_site.**", "mapping", D, "the members of the other site, and which site may lead; written by the members"},
     {"matriarch.former_sites.**", "mapping", D, "what tells a forgotten site that comes back to stay closed; written by matriarch site forget"},
     {"matriarch.values", "string", D, "the keys that the values of the Helm chart have set, with what they had before; written by the members"},
+    {"matriarch.restored_to", "string", D, "restoreFrom.time of the Helm chart, if the cluster was made by that; written by the members"},
     {"matriarch.paused_primary", "name", D, "a primary that was lost during a pause; written and removed by the members"},
     {"matriarch.failover.takeover", "boolean", D, "in a synchronous mode, the standbys fence a silent primary and replace it without waiting for its lease", flag(AT(dynamic.takeover))},
     {"matriarch.failover.takeover_after", "time", D, "about how long its host must be silent for that, or for fence_command; 150ms to 1min", duration(AT(dynamic.takeover_after), 150ms, 1min)},

@@ -121,12 +121,14 @@ class Database:
         return file.read_text() if file.exists() else ""
 
     def wait_content(self):
-        """Until `status` finds nothing."""
-        told = []
+        """Until `status` finds nothing, but that a single Pod has no standby."""
+        def findings():
+            told = self.kubernetes.try_kubectl("--namespace", self.namespace, "exec", self.primary(), "--", "matriarch", "status", "--json").stdout
+            return [cause["code"] for cause in json.loads(told)["because"]]
         try:
-            until(lambda: told.append(self.try_matriarch(self.primary(), "status")) or " OK" in told[-1].splitlines()[0], 120, "status is OK")
+            until(lambda: findings() == ["no_sync_standby"] * (len(self.pods()) == 1), 120, "status is content")
         except TimeoutError:
-            raise TimeoutError(told[-1]) from None
+            raise TimeoutError(self.try_matriarch(self.primary(), "status")) from None
 
     def lose_volumes(self, *names):
         self.kubectl("delete", "--wait=false", *(f"pvc/data-{name}" for name in names))

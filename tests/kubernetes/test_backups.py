@@ -75,7 +75,14 @@ def test_with_all_volumes_lost_the_pods_wait_for_the_restore(main):
 def test_the_restore_acts_once(main):
     with main.written_to("the first Pod loses its volume"):
         main.lose_volumes("main-0")
-    for name in main.pods():
-        (main.directory / f"{name}.log").write_text("")
+    main.matriarch("main-0", "backup", "now")
     main.lose_volumes(*main.pods())
-    all_wait(main, "Set restoreFrom")
+    all_wait(main, "and it acts once")
+
+
+def test_values_that_were_left_as_they_are_do_not_go_back_in_time_again(main):
+    main.kubectl("patch", "secret", "main-authority", "--patch", '{"data": {"restored": null}}')
+    until(lambda: "was itself restored to that time" in main.log_of("main-0"), 120, "the first Pod refuses")
+    main.install({"restoreFrom": REPOSITORY | {"takeOver": True}})
+    main.wait_whole()
+    assert main.service().query(ORDERS) == [(1000,)] and main.service().query("SELECT count(*) > 0 FROM acknowledged") == [(True,)]

@@ -64,8 +64,9 @@ def test_only_a_changed_file_of_the_nodes_replaces_the_pods(render):
     assert template(EVERYTHING | {"replicas": 5, "config": {"ttl": 20}}) == template({}) != template({"node": {"log": {"level": "DEBUG"}}})
 
 
-def test_a_network_policy_without_clients_lets_none_in(render):
-    assert len(render({"networkPolicy": {"enabled": True, "clients": []}})["NetworkPolicy", "main"]["spec"]["ingress"]) == 1
+@pytest.mark.parametrize("clients, rules", [([], 1), (None, 2)], ids=["none", "as with --reuse-values"])
+def test_a_network_policy_lets_in_whom_it_names_or_the_namespace(render, clients, rules):
+    assert len(render({"networkPolicy": {"enabled": True, "clients": clients}})["NetworkPolicy", "main"]["spec"]["ingress"]) == rules
 
 
 @pytest.mark.parametrize("name, value, complaint", [
@@ -74,7 +75,8 @@ def test_a_network_policy_without_clients_lets_none_in(render):
     ("main", "podLabels.role=primary", "role"), ("main", "node.postgresql.parameters.wal_level=logical", "belongs below config.postgresql.parameters"),
     ("main", "config.postgresql.parameters.work_mem=8MB,node.postgresql.parameters.work_mem=4MB", "has it, and wins"),
     ("main", "config.log.level=DEBUG", "belongs below `node`"), ("main", "backup.existingSecret=bucket", "without backup.repository"),
-    ("main", "restoreFrom.takeOver=true", "without restoreFrom.repository")])
+    ("main", "restoreFrom.takeOver=true", "without restoreFrom.repository"), ("main", "config.postgresql.parameters.ssl_cert_file=/a", "tls.existingSecret"),
+    ("main", "restoreFrom.takeOver=true,restoreFrom.repository=/a", "would have no backups")])
 def test_what_would_not_run_or_change_nothing_is_refused(programs, name, value, complaint):
     done = subprocess.run([programs / "helm", "template", name, CHART, f"--set={value}"], capture_output=True, text=True)
     assert done.returncode != 0 and complaint in done.stderr

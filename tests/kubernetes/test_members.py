@@ -45,6 +45,9 @@ def test_each_volume_is_replaced(main):
 
 
 def test_no_pods_remove_no_member_and_one_empty_pod_founds_nothing(main):
+    main.install({"replicas": 3}, "--force-conflicts")
+    main.wait_whole()
+    lead_by(main, "matriarch-1")  # only the last primary is known to have all commits
     main.service().query("CREATE TABLE kept AS SELECT 1")
     main.kubectl("scale", "statefulset/matriarch", "--replicas=0")
     until(lambda: not main.pods(), 120, "the Pods end")

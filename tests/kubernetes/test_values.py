@@ -78,6 +78,29 @@ def test_a_setting_that_needs_a_restart_comes_into_force_and_goes_again(main):
     main.wait_content()
 
 
+def timeline(main):
+    return int(main.service().query("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)")[0][0], 16)
+
+
+def test_a_lowered_limit_needs_no_switchover(main):
+    before = timeline(main)
+    with main.written_to("max_connections is lowered") as writer:
+        main.install({"config": {"postgresql": {"parameters": {"max_connections": 120}}}})
+        all_show(main, "max_connections", "120")
+    main.wait_content()
+    assert timeline(main) == before and longest_pause(writer) < LONGEST_PAUSE_S
+
+
+def test_a_setting_with_which_no_server_starts_is_taken_back(main):
+    with main.written_to("a library that is not there is named, and a rollback follows") as writer:
+        good = main.values["config"]
+        main.install({"config": {"postgresql": {"parameters": good["postgresql"]["parameters"] | {"shared_preload_libraries": "missing"}}}})
+        until(lambda: "cannot follow the values" in main.try_matriarch(main.primary(), "status"), 180, "status names it")
+        main.install({"config": good})
+        main.wait_content()
+    assert longest_pause(writer) < LONGEST_PAUSE_S
+
+
 def test_a_value_that_cannot_be_applied_is_told(main):
     assert "belongs below `config`" in main.refusal_of({"node": {"bootstrap": {"dcs": {"synchronous_mode": False}}}})
     good = main.values["config"]
@@ -91,7 +114,7 @@ def test_a_narrow_pg_hba_shuts_no_member_out(main):
     lines = ["hostssl all shop all scram-sha-256", "hostssl all postgres 10.90.0.0/16 scram-sha-256"]
     with main.written_to("pg_hba is narrowed, and the primary crashes"):
         main.install({"config": {"postgresql": main.values["config"]["postgresql"] | {"pg_hba": lines}}})
-        until(lambda: main.service().query("SELECT FROM pg_hba_file_rules WHERE address = '10.90.0.0'"), 60, "it is in force")
+        until(lambda: main.service().query("SELECT 1 FROM pg_hba_file_rules WHERE address = '10.90.0.0'"), 60, "it is in force")
         main.wait_content()
         primary = main.primary()
         main.kubectl("delete", "pod", primary, "--grace-period=0", "--force")
@@ -136,11 +159,10 @@ def test_an_update_changes_the_primary_once(main):
     if main.primary() == "main-2":
         main.matriarch("main-0", "switchover", "--candidate=main-1", "--force")
         main.wait_replaced("main-2")
-    timeline = "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)"
     with main.written_to("all Pods are updated") as writer:
-        [(before,)] = main.service().query(timeline)
+        before = timeline(main)
         main.install({"podAnnotations": {"build": "2"}})
-    assert main.service().query(timeline) == [(f"{int(before, 16) + 1:08X}",)] and longest_pause(writer) < LONGEST_PAUSE_S
+    assert timeline(main) == before + 1 and longest_pause(writer) < LONGEST_PAUSE_S
 
 
 def test_it_is_installed_again_on_its_volumes(main):

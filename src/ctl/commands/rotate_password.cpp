@@ -68,7 +68,9 @@ int run_rotate_password(Context& context, Words words) {
   arguments.parse(std::move(words));
   if (host::is_pod_of_chart(context.environment()))
     throw Failure{
-        fmt::format("the Pods follow their Secret: kubectl edit secret {}-passwords", context.settings().scope)};
+        fmt::format("the Pods follow their Secret. Change a password in `secrets` or `existingSecret` of the values if "
+                    "it stands there, and else by: kubectl edit secret {}-passwords",
+                    context.settings().scope)};
   const auto cluster_name = context.cluster_name(cluster);
   rotation.timeout_ms = duration_of(arguments, "--timeout", timeout, model::Milliseconds{60'000}).count();
   if (password_file && rotation.users.size() != 1) arguments.fail("--password-file is for one user: name it.");

@@ -69,7 +69,9 @@ int run_rotate_secrets(Context& context, Words words) {
   arguments.parse(std::move(words));
   if (host::is_pod_of_chart(context.environment()))
     throw Failure{
-        fmt::format("the Pods follow their Secret: kubectl edit secret {}-passwords", context.settings().scope)};
+        fmt::format("the Pods follow their Secret. Change a password in `secrets` or `existingSecret` of the values if "
+                    "it stands there, and else by: kubectl edit secret {}-passwords",
+                    context.settings().scope)};
   renewal.timeout_ms = duration_of(arguments, "--timeout", timeout, model::Milliseconds{60'000}).count();
   Console console(context, context.cluster_name({}));
   return console.carry_out([&] { return renew_secrets(context, console, renewal, force); });

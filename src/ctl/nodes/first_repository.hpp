@@ -2,6 +2,7 @@
 #pragma once
 
 #include "ctl/nodes/new_node.hpp"
+#include "model/json_fields.hpp"
 #include "setup/backup_repository.hpp"
 
 namespace matriarch::ctl {
@@ -20,6 +21,8 @@ class FirstRepository {
 
   // Finds the system that `target` lies in, and programs for it unless the place has some.
   void choose_system(const boost::json::object& target, bool is_drill, setup::Place& place);
+  // After choose_system(): matriarch.restored_to of the cluster that has written there last.
+  std::string former_restore() const { return model::text_at(aim_, "restored_to"); }
   // Prints which backup and timeline are used, and where the recovery ends. Unless it is a drill, it refuses while a
   // former member answers.
   void plan(const setup::Place& place);

@@ -43,7 +43,7 @@ const std::map<std::string, Rooms> kMayInclude{
     {"ctl", {"routers", "model", "ports", "rules", "checks", "operations", "store", "peers", "settings", "host", "setup", "net", "system"}},
     {"tools", {"model", "net", "postgres", "system"}},
     {"node", {"model", "ports", "agent", "checks", "ctl", "operations", "store", "postgres", "rest", "runtime", "guardian", "settings", "host", "setup", "net", "system"}},
-    {"pod", {"model", "consensus", "ctl", "node", "operations", "ports", "postgres", "settings", "store", "host", "setup", "net", "system"}},
+    {"pod", {"model", "checks", "consensus", "ctl", "node", "operations", "ports", "postgres", "settings", "store", "host", "setup", "net", "system"}},
     {"main", {"pod", "node", "system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "poolers", "peers", "guardian", "runtime", "rest", "settings", "host", "setup", "checks", "ctl", "operations", "tools"}},
 };
 

@@ -29,6 +29,7 @@ const std::vector<Way> kWays{
      "system/wait|"
      "ctl/(commands/events|routing/router_world|showing/watch)|"  // loops without an end
      "operations/steps/(backup/pgbackrest|restore/recovery)|"     // a pause before another attempt
+     "pod/follower|"                                              // for a reload, of which nothing tells
      "runtime/(guarded_postmaster|journal)|system/interface_address"},
     {"BlockingOnACoroutine", R"(\.run_one\(\))", "while (!result) io.run_one();", ".*",
      "net/blocking|"

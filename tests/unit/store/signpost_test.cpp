@@ -24,7 +24,7 @@ class SignpostTest : public testing::Test {
     return net::HttpResponse{.status = status, .headers = {}, .body = model::write_json(body)};
   }
   json::value object(const std::string& name) {
-    json::object labels;
+    json::object labels{{"cluster-name", "demo"}};
     for (const auto& [key, value] : pods_[name]) labels[key] = value;
     return {{"metadata", {{"name", name}, {"resourceVersion", std::to_string(version_)}, {"labels", labels}}},
             {"status", {{"podIP", "10.0.0.1"}}}};
@@ -39,13 +39,6 @@ class SignpostTest : public testing::Test {
     if (is_endpoints) {
       led_to_ = request.body;
       co_return say(201, object("demo"));
-    }
-    if (name.starts_with("pods?")) {
-      json::array found;
-      for (const auto& [pod, labels] : pods_) {
-        if (labels.contains("role") && labels.at("role") == "primary") found.push_back(object(pod));
-      }
-      co_return say(200, {{"metadata", {{"resourceVersion", "1"}}}, {"items", found}});
     }
     if (request.method == "PATCH") {
       const auto body = model::read_json(request.body)->as_object();

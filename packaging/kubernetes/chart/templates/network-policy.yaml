@@ -10,7 +10,7 @@ spec:
   ingress:
     - from: [{podSelector: {matchLabels: {{ include "matriarch.labels" . }}}}]
     {{- /* A rule with nobody in it would let everybody in. */}}
-    {{- with .Values.networkPolicy.clients }}
+    {{- with dig "clients" (list (dict "podSelector" dict)) .Values.networkPolicy }}
     - from: {{ toJson . }}
       ports: [{port: 5432}]
     {{- end }}

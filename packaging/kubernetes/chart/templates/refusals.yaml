@@ -25,6 +25,14 @@
     (eq $parameter "huge_pages" | ternary ". The chart turns it off there unless `resources` has huge pages" "")) }}
 {{- end }}
 {{- end }}
+{{- range list "ssl" "ssl_cert_file" "ssl_key_file" "unix_socket_directories" }}
+{{- if hasKey (($config.postgresql).parameters | default dict) . }}
+{{- fail (printf "config.postgresql.parameters.%s would have no effect: it belongs below `node`, and a certificate into tls.existingSecret" .) }}
+{{- end }}
+{{- end }}
+{{- if and (.Values.restoreFrom).takeOver (.Values.restoreFrom).repository (not (.Values.backup).repository) (not (include "matriarch.ownBackupFile" .)) }}
+{{- fail "with restoreFrom.takeOver the new cluster succeeds the lost one, and would have no backups: set backup.repository too" }}
+{{- end }}
 {{- if and ($config.postgresql).pg_hba ($node.postgresql).pg_hba }}
 {{- fail "config.postgresql.pg_hba would have no effect: node.postgresql.pg_hba wins" }}
 {{- end }}

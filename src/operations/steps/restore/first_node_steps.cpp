@@ -42,7 +42,9 @@ json::object look(const Node& node, const json::object& arguments) {
   }
   const auto system = std::ranges::find(stanza.systems, chosen->system_id, &System::id);
   if (system == stanza.systems.end()) throw Failed("the repository does not tell which system its backups are of");
+  const json::object dynamic = saved_configuration(*tool).value_or(SavedConfiguration()).dynamic;
   return {{"system_id", system->id},
+          {"restored_to", text_at(model::object_at(dynamic, "matriarch"), "restored_to")},
           {"version", system->version},
           {"members", json::value_from(members)},
           {"upgraded_to", stanza.systems.back().id == system->id ? "" : stanza.systems.back().version}};

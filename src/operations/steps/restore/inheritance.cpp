@@ -59,7 +59,7 @@ void drop_state(json::object& dynamic, bool is_drill) {
     dynamic.erase(key);
   json::object& ours = section_in(dynamic, "matriarch");
   for (const char* key : {"pause", "maintenance", "migration", "routers", "import", "paused_primary",
-                          "api_login_optional", "slot_wal_budget", "other_site"})
+                          "api_login_optional", "slot_wal_budget", "other_site", "values"})
     ours.erase(key);
   for (const char* key : {"stanza", "generation"}) section_in(ours, "backup").erase(key);
   if (!is_drill) return;
