@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(matriarch VERSION 0.5.0 LANGUAGES C CXX)
 
 include(cmake/toolchain.cmake)

@@ -4,7 +4,6 @@ find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json url)  # Asio, Beast (HTT
 find_package(OpenSSL 3 REQUIRED)                            # TLS, AEAD of the Raft transport
 find_package(fmt REQUIRED)
 find_file(DYGRAPHS dygraph.min.js PATHS /usr/share/javascript/dygraphs NO_CMAKE_FIND_ROOT_PATH REQUIRED)  # the dashboard's plots
-find_package(tl-expected REQUIRED)                          # Result<T, E> (std::expected is C++23)
 find_package(spdlog REQUIRED)
 set(spdlog spdlog::spdlog)
 if(MATRIARCH_SANITIZE MATCHES "thread")  # it must see the reference counts by which the log's thread hands a logger back
@@ -27,7 +26,7 @@ target_link_options(PkgConfig::RAFT INTERFACE LINKER:--wrap=UvWriterInit,--wrap=
 
 # The vocabulary: allowed in every room except guardian/.
 add_library(matriarch_vocabulary INTERFACE)
-target_link_libraries(matriarch_vocabulary INTERFACE fmt::fmt Boost::json tl::expected)
+target_link_libraries(matriarch_vocabulary INTERFACE fmt::fmt Boost::json)
 
 # Asio as awaitable coroutines, without its deprecated parts.
 add_library(matriarch_asio INTERFACE)

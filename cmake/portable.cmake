@@ -34,10 +34,6 @@ foreach(name fmt spdlog)
 endforeach()
 set(CMAKE_SKIP_BUILD_RPATH ON)  # CMake still takes them for shared libraries
 
-# libgcc_s stays shared: glibc needs it itself, and Debian's archive of it needs glibc 2.35.
-add_library(portable_runtime STATIC cmake/portable/arc4random.cpp)
-target_link_options(portable_runtime INTERFACE -static-libstdc++ LINKER:--wrap=arc4random,--undefined=__wrap_arc4random)
-
 # A list of what is in the programs, and the licences as Debian has collected them.
 include(GNUInstallDirs)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS packaging/libraries.tsv)
@@ -48,6 +44,9 @@ foreach(row IN LISTS libraries)
   list(POP_FRONT row library package licence linked)
   execute_process(COMMAND dpkg-query --admindir=${CMAKE_SYSROOT}/var/lib/dpkg --show --showformat=\${Version} ${package}
                   OUTPUT_VARIABLE version COMMAND_ERROR_IS_FATAL ANY)
+  if(library MATCHES "^(libstdc[+][+]|libgcc)$" AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    set(version ${CMAKE_CXX_COMPILER_VERSION})  # they are the compiler's; only the licence's text is Debian's
+  endif()
   string(APPEND table "| ${library} | ${version} | ${licence} | ${linked} |\n")
   # Boost's licence asks for no notice, and Debian's file of it has megabytes.
   if(linked MATCHES "^static" AND NOT library MATCHES "^(Boost|libgcc)$")

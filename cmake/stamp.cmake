@@ -2,7 +2,7 @@
 #
 # RELEASE+TIME.COUNT.gCOMMIT, so that a later commit is an upgrade for apt. The commit's time comes first because a shallow
 # clone counts too few commits; the count orders those of one second.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 function(ask_git answer)
   execute_process(COMMAND git --no-optional-locks -C ${SOURCE} ${ARGN} OUTPUT_VARIABLE said OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)

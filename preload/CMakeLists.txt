@@ -17,8 +17,9 @@ foreach(header IN LISTS headers)
   target_compile_definitions(${library} PRIVATE _GNU_SOURCE)
   target_compile_options(${library} PRIVATE -Wall -fwrapv -fno-strict-aliasing -ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
   # A symbol that the server lacks must fail the trial load, not a commit.
-  target_link_options(${library} PRIVATE LINKER:-z,now)
-  set_target_properties(${library} PROPERTIES PREFIX "" C_EXTENSIONS ON LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+  target_link_options(${library} PRIVATE LINKER:-z,now,--build-id)
+  # C11, since users also build it on their nodes, with the compiler of that system.
+  set_target_properties(${library} PROPERTIES PREFIX "" C_STANDARD 11 C_EXTENSIONS ON LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
   add_dependencies(matriarch ${library})
   if(MATRIARCH_PORTABLE)
     file(STRINGS ${directory}/pg_config.h defined REGEX "^#define PG_VERSION \"")

@@ -3,7 +3,7 @@ add_compile_options(${matriarch_counting})
 matriarch_harden()
 
 # All that the guardian is linked with: without the vocabulary libraries.
-matriarch_library(system MODULES system LIBRARIES tl::expected Threads::Threads)
+matriarch_library(system MODULES system LIBRARIES Threads::Threads)
 matriarch_library(guardian MODULES guardian LIBRARIES matriarch_system)
 
 matriarch_library(net MODULES net LIBRARIES matriarch_system matriarch_vocabulary matriarch_asio Boost::url OpenSSL::SSL)
@@ -29,7 +29,9 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main/main_matriarch.cpp)
   matriarch_in_batches(matriarch)
   matriarch_make_small(matriarch)
   target_link_libraries(matriarch PRIVATE matriarch_warnings matriarch_modules)
-  target_link_libraries(matriarch PRIVATE $<TARGET_NAME_IF_EXISTS:portable_runtime>)
+  if(MATRIARCH_PORTABLE)
+    target_link_options(matriarch PRIVATE -static-libstdc++ -static-libgcc)
+  endif()
 endif()
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main/main_guardian.cpp)
   # Static and free of the vocabulary libraries: what fences must not depend on anything that can be upgraded away.

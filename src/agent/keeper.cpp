@@ -249,7 +249,7 @@ asio::awaitable<void> Keeper::do_move(ports::LeaseStore* next, model::Timing tim
   while (has_time()) {
     state_.session = {};
     co_await ensure_session();
-    ports::StoreResult<model::Revision> taken = tl::unexpected(ports::StoreError());
+    ports::StoreResult<model::Revision> taken = std::unexpected(ports::StoreError());
     const model::AcquireLease unguarded;
     if (state_.session.valid()) taken = co_await store_->acquire(state_.session, me_, unguarded, call_timeout());
     if (taken && has_time()) {

@@ -79,9 +79,9 @@ Mover::Done Mover::advance() {
 
   const auto closed = co_await world_.store.read(kForOneRequest);
   if (!closed || (*closed)->leader) unlocked_since_.reset();
-  if (!closed) co_return tl::unexpected(closed.error());
+  if (!closed) co_return std::unexpected(closed.error());
   const auto reserved = co_await next_.records.read(kForOneRequest);
-  if (!reserved) co_return tl::unexpected(reserved.error());
+  if (!reserved) co_return std::unexpected(reserved.error());
   if ((*closed)->initialize != model::kMovedAway || (*reserved)->initialize != model::kReservedForMove)
     co_return ports::StoreResult<void>();
   if (leads && (*closed)->is_led_by(settings_()->name)) co_return co_await carry_lease(*closed);
@@ -114,9 +114,9 @@ Mover::Done Mover::announce() {
                                   : next_.leases.open_session(kAnnouncementLasts, kForOneRequest);
   const auto grant = co_await asio::co_spawn(next_.of_leases, std::move(request), asio::use_awaitable);
   session_ = grant ? grant->session : model::SessionToken();
-  if (!grant) co_return tl::unexpected(grant.error());
+  if (!grant) co_return std::unexpected(grant.error());
   const auto published = co_await next_.records.publish_member(me, present->find(me)->data, session_, kForOneRequest);
-  if (!published) co_return tl::unexpected(published.error());
+  if (!published) co_return std::unexpected(published.error());
   co_return ports::StoreResult<void>();
 }
 
@@ -131,9 +131,9 @@ Mover::Done Mover::open_next() {
   const View next = next_.records.view();
   const model::SystemId id{model::text_at(next->operation.document, "system_id")};
   if (next->initialize != model::kReservedForMove || !id.valid())
-    co_return tl::unexpected(ports::StoreError{.what = "the next store is not as `store move` has left it"});
+    co_return std::unexpected(ports::StoreError{.what = "the next store is not as `store move` has left it"});
   const auto opened = co_await next_.records.replace_initialize(id.text, next->initialize_revision, kForOneRequest);
-  if (!opened) co_return tl::unexpected(opened.error());
+  if (!opened) co_return std::unexpected(opened.error());
   co_return ports::StoreResult<void>();
 }
 

@@ -193,10 +193,10 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop ho
   try {
     stopped = co_await world_.postgres.stop(std::move(stop));
   } catch (const boost::system::system_error& cancelled) {
-    stopped = tl::unexpected(ports::PostgresError{.what = cancelled.what()});
+    stopped = std::unexpected(ports::PostgresError{.what = cancelled.what()});
   }
   under_way->has_stopped = true;
-  if (!stopped) co_return tl::unexpected(stopped.error());
+  if (!stopped) co_return std::unexpected(stopped.error());
   if (stopped->was_fenced && how.hands_over && how.keeps_lease) {
     bool is_proven = stopped->last.known();
     if (is_proven) is_proven = co_await a_successor_has(stopped->last);

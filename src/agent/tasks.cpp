@@ -247,7 +247,7 @@ asio::awaitable<ports::PostgresResult<model::Timeline>> Tasks::claim_timeline() 
   const model::OtherSite other = model::other_site_in(settings_->dynamic.document);
   if (other.exists() && (next.value + other.term) % 2 != 0) ++next.value;
   auto claimed = co_await world_.store.claim_timeline(next, settings_->name, settings_->dynamic.timing.retry_timeout);
-  if (!claimed) co_return tl::unexpected(ports::PostgresError{.what = fmt::format("timeline {} could not be claimed: {}", next, claimed.error().what)});
+  if (!claimed) co_return std::unexpected(ports::PostgresError{.what = fmt::format("timeline {} could not be claimed: {}", next, claimed.error().what)});
   co_return next;
 }
 

@@ -12,7 +12,7 @@ namespace {
 // A step that names a unit is about the member's service, which Kubernetes keeps running if it can.
 Step for_kubectl(const Step& step) {
   if (step.host.empty() || step.kind != Step::Kind::kCommand) return step;
-  if (step.action.find("{unit}") != std::string::npos)
+  if (step.action.contains("{unit}"))
     return Step::command("kubectl describe pod " + step.host, "and: kubectl logs " + step.host);
   if (!step.action.starts_with("{matriarch}")) return step;
   return Step::command(fmt::format("kubectl exec -it {} -- {}", step.host, step.action), step.remark);

@@ -34,7 +34,8 @@ Find for_all_agents(OfMember find) {
 OfMember as_findings(Trouble trouble) {
   return [trouble = std::move(trouble)](const Look& look, const MemberFacts& member) {
     std::string text = trouble(look, member);
-    return text.empty() ? Findings{} : Findings{{.member = member.name, .text = std::move(text)}};
+    if (text.empty()) return Findings{};
+    return Findings{{.member = member.name, .text = std::move(text)}};
   };
 }
 
@@ -141,7 +142,8 @@ Find with_steps(Find find, std::function<std::optional<Steps>(const Look&, const
 }
 
 Findings finding_if(bool has_failed, std::string text) {
-  return has_failed ? Findings{{.text = std::move(text)}} : Findings{};
+  if (!has_failed) return {};
+  return {{.text = std::move(text)}};
 }
 
 }  // namespace matriarch::checks

@@ -52,7 +52,7 @@ bool would_lose(const MemberFacts& standby, const LiveSlot& slot, const model::D
 }  // namespace
 
 bool says_it_lacks(const model::Member& standby, const std::string& slot) {
-  return (", " + standby.notes.lacks_slots + ",").find(" " + slot + ",") != std::string::npos;
+  return (", " + standby.notes.lacks_slots + ",").contains(" " + slot + ",");
 }
 
 std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {

@@ -129,7 +129,7 @@ model::Census census_of_primary(const Facts& facts) {
   return census_of(facts.leader()).value_or(model::Census());
 }
 
-tl::expected<settings::Accepted, settings::Complaints> accepted_configuration(const Facts& facts) {
+std::expected<settings::Accepted, settings::Complaints> accepted_configuration(const Facts& facts) {
   const auto limits = settings::limits_of(model::store_kind_of(facts.store_kind), model::neighbours_in(facts.cluster));
   return settings::accept_dynamic(facts.configuration(), limits);
 }

@@ -129,7 +129,7 @@ model::Census census_of_primary(const Facts& facts);
 // ---- the dynamic configuration: checks ask these functions, and look no field up by its name -----------------------
 
 // What the nodes make of it, or why they refuse it.
-tl::expected<settings::Accepted, settings::Complaints> accepted_configuration(const Facts& facts);
+std::expected<settings::Accepted, settings::Complaints> accepted_configuration(const Facts& facts);
 // Its settings; the defaults if the nodes refuse it.
 model::DynamicSettings dynamic_of(const Facts& facts);
 

@@ -44,7 +44,7 @@ void leave_to_operation(const model::Cluster& cluster, std::vector<Cause>& cause
   if (note.primary.empty() || !note.has_members) return;
   std::erase_if(causes, [&](const Cause& cause) {
     return !cause.member.empty() && cause.weight != Verdict::kSplit && cause.code != "member_held" &&
-           (!cluster.leader || cause.member == note.kept_back || std::ranges::count(note.missing, cause.member) > 0);
+           (!cluster.leader || cause.member == note.kept_back || std::ranges::contains(note.missing, cause.member));
   });
   for (Cause& cause : causes) {
     if (!cluster.leader && cause.code != "operation_unfinished") cause.next.clear();
@@ -105,7 +105,7 @@ std::optional<std::size_t> direct_cause(const std::vector<Cause>& causes, const 
   const auto row = std::ranges::find(table, effect.code, &Consequence::check);
   if (row == table.end()) return std::nullopt;
   const auto concerns = [](const Cause& cause, const std::string& name) {
-    return !name.empty() && (cause.member == name || std::ranges::count(cause.about, name) > 0);
+    return !name.empty() && (cause.member == name || std::ranges::contains(cause.about, name));
   };
   const auto shares_a_member = [&](const Cause& cause) {
     return concerns(cause, effect.member) ||
@@ -141,7 +141,7 @@ std::vector<Advice> steps_of(const std::vector<Cause>& causes) {
   for (const Cause* cause : ordered) {
     if (cause->follows && cause->weight > Verdict::kDown && cause->code != "commits_blocked") continue;
     for (const Advice& step : cause->next) {
-      if (std::ranges::count(steps, step) == 0) steps.push_back(step);
+      if (!std::ranges::contains(steps, step)) steps.push_back(step);
     }
   }
   return steps;
@@ -204,7 +204,7 @@ std::vector<const Cause*> in_reading_order(const std::vector<Cause>& causes) {
   std::vector<const Cause*> order;
   for (std::size_t i = 0; i < causes.size(); ++i) {
     const std::size_t first = causes[i].follows.value_or(i);
-    if (std::ranges::count(order, &causes[first]) > 0) continue;
+    if (std::ranges::contains(order, &causes[first])) continue;
     order.push_back(&causes[first]);
     for (const Cause& effect : causes) {
       if (effect.follows == first) order.push_back(&effect);

@@ -15,7 +15,7 @@ bool lowers_a_limit(std::string_view name, const boost::json::value& change) {
                                                     "max_worker_processes"};
   const auto before = model::parse_integer(model::text_at(change, "old_value"));
   const auto after = model::parse_integer(model::text_at(change, "new_value"));
-  return std::ranges::count(kLimits, name) > 0 && before && after && *after < *before;
+  return std::ranges::contains(kLimits, name) && before && after && *after < *before;
 }
 
 }  // namespace matriarch::checks

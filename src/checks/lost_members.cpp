@@ -50,8 +50,8 @@ model::Result<std::string> member_to_replace(const model::Cluster& cluster, cons
     if (member.is_witness && !member.is_alive) names.insert(member.name);
   }
   if (names.contains(newcomer)) return newcomer;
-  if (names.empty()) return tl::unexpected(std::string("no member is lost: join without --replace"));
-  return tl::unexpected(fmt::format("name the member after --replace (lost now: {})", fmt::join(names, ", ")));
+  if (names.empty()) return std::unexpected(std::string("no member is lost: join without --replace"));
+  return std::unexpected(fmt::format("name the member after --replace (lost now: {})", fmt::join(names, ", ")));
 }
 
 }  // namespace matriarch::checks

@@ -34,7 +34,7 @@ void judge_condition(const Condition& condition, const Look& look, std::span<con
       const bool has_failed = finding.kind == Finding::Kind::kFailed;
       hold_against(statement, has_failed && !condition.only_shows ? PromiseState::kNotKept : PromiseState::kUnknown,
                    finding.member.empty() ? finding.text : finding.member + " " + finding.text);
-      if (has_failed && std::ranges::count(statement.checks, name) == 0) statement.checks.push_back(name);
+      if (has_failed && !std::ranges::contains(statement.checks, name)) statement.checks.push_back(name);
     }
   }
 }
@@ -89,7 +89,7 @@ std::vector<Statement> state_promises(const Look& look, std::span<const Result> 
 std::vector<std::string_view> promises_resting_on(const Check& check) {
   std::vector<std::string_view> names;
   for (const Promise& promise : all_promises()) {
-    const auto names_it = [&](const Condition& one) { return std::ranges::count(one.checks, check.name) > 0; };
+    const auto names_it = [&](const Condition& one) { return std::ranges::contains(one.checks, check.name); };
     if (std::ranges::any_of(promise.conditions, names_it)) names.push_back(promise.name);
   }
   return names;

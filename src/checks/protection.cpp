@@ -26,7 +26,7 @@ std::string first_cause(const Judgement& judgement, std::span<const std::string_
                         const std::string& apart_from) {
   for (const Cause& cause : judgement.causes) {
     const bool is_excused = !cause.member.empty() && cause.member == apart_from;
-    if (cause.weight <= Verdict::kDown || (std::ranges::count(checks, cause.code) > 0 && !is_excused))
+    if (cause.weight <= Verdict::kDown || (std::ranges::contains(checks, cause.code) && !is_excused))
       return cause.member.empty() ? cause.text : fmt::format("{}: {}", cause.member, cause.text);
   }
   return {};

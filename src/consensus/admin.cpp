@@ -48,22 +48,22 @@ asio::awaitable<void> exchange(asio::io_context& loop, const Target& target, net
     net::HttpRequest authenticate{.method = "POST", .target = "/v3/auth/authenticate", .body = json::serialize(login)};
     auto answered = co_await client.request(std::move(authenticate), target.patience);
     if (!answered || answered->status != 200) {
-      result = tl::unexpected("the store did not accept the user: " + (answered ? error_in(*answered) : answered.error().what));
+      result = std::unexpected("the store did not accept the user: " + (answered ? error_in(*answered) : answered.error().what));
       co_return;
     }
     const auto body = json::parse(answered->body);
     request.headers.push_back({"Authorization", std::string(body.at("token").as_string())});
   }
   auto answered = co_await client.request(std::move(request), target.patience);
-  if (!answered) result = tl::unexpected("the store does not answer: " + answered.error().what);
-  else if (answered->status == 404 && !model::read_json(answered->body).value_or(nullptr).is_object()) result = tl::unexpected(std::string("what listens there is no embedded store of Matriarch"));
-  else if (answered->status != 200) result = tl::unexpected(error_in(*answered));
+  if (!answered) result = std::unexpected("the store does not answer: " + answered.error().what);
+  else if (answered->status == 404 && !model::read_json(answered->body).value_or(nullptr).is_object()) result = std::unexpected(std::string("what listens there is no embedded store of Matriarch"));
+  else if (answered->status != 200) result = std::unexpected(error_in(*answered));
   else result = std::move(answered->body);
 }
 
 Result<std::string> ask(const Target& target, const std::string& path, std::string body) {
   asio::io_context loop{1};
-  Result<std::string> result = tl::unexpected(std::string("no answer"));
+  Result<std::string> result = std::unexpected(std::string("no answer"));
   const auto patience = target.patience.count();
   net::HttpRequest request{.method = "POST",
                            .target = path.starts_with('/') ? path : "/matriarch/store/" + path,
@@ -76,7 +76,7 @@ Result<std::string> ask(const Target& target, const std::string& path, std::stri
 
 Result<void> order(const Target& target, const std::string& path, const json::object& body) {
   auto answered = ask(target, path, json::serialize(body));
-  if (!answered) return tl::unexpected(answered.error());
+  if (!answered) return std::unexpected(answered.error());
   return {};
 }
 
@@ -91,8 +91,8 @@ asio::awaitable<void> knock(asio::io_context& loop, const Target& target, Result
   net::HttpClient client(loop.get_executor(), target.endpoint);
   net::HttpRequest request{.method = "GET", .target = "/version"};
   auto answered = co_await client.request(std::move(request), kKnock);
-  if (!answered) result = tl::unexpected(answered.error().what);
-  else if (answered->status != 200) result = tl::unexpected(error_in(*answered));
+  if (!answered) result = std::unexpected(answered.error().what);
+  else if (answered->status != 200) result = std::unexpected(error_in(*answered));
   else result = {};
 }
 
@@ -117,21 +117,21 @@ Result<Target> find_listening(const std::vector<Target>& targets) {
   std::string why;
   for (const auto& target : targets) {
     asio::io_context loop{1};
-    Result<void> result = tl::unexpected(std::string("no answer"));
+    Result<void> result = std::unexpected(std::string("no answer"));
     asio::co_spawn(loop, knock(loop, target, result), asio::detached);
     loop.run();
     if (result) return target;
     why += fmt::format("{}{}: {}", why.empty() ? "" : "; ", describe(target.endpoint), result.error());
   }
-  return tl::unexpected("the store of this node does not answer (" + why + "). Is its service running?");
+  return std::unexpected("the store of this node does not answer (" + why + "). Is its service running?");
 }
 
 Result<json::value> status(const Target& target) {
   auto answered = ask(target, "status", R"({"look":true})");
-  if (!answered) return tl::unexpected(answered.error());
+  if (!answered) return std::unexpected(answered.error());
   json::error_code error;
   auto value = json::parse(*answered, error);
-  if (error || !value.is_object()) return tl::unexpected(std::string("the store's answer cannot be read"));
+  if (error || !value.is_object()) return std::unexpected(std::string("the store's answer cannot be read"));
   return value;
 }
 
@@ -164,14 +164,14 @@ std::string render_status(const json::value& document) {
 
 Result<void> add(const Target& target, const std::string& raft_address) {
   if (!parse_host_port(raft_address)) {
-    return tl::unexpected(fmt::format("'{}' is not an address of the form host:port (that of embedded.advertise)", raft_address));
+    return std::unexpected(fmt::format("'{}' is not an address of the form host:port (that of embedded.advertise)", raft_address));
   }
   system::Wait wait(target.patience, kBetweenLooks);  // the store cannot tell when
   if (auto invited = order(target, "add", {{"address", raft_address}}); !invited) return invited;
   while (wait.again()) {
     if (const auto seen = status(target); seen && has_member(*seen, raft_address)) return {};
   }
-  return tl::unexpected(fmt::format("the node at {} was invited, but is no member yet; its log says why", raft_address));
+  return std::unexpected(fmt::format("the node at {} was invited, but is no member yet; its log says why", raft_address));
 }
 
 Result<void> remove(const Target& target, const std::string& member) { return order(target, "remove", {{"member", member}}); }
@@ -183,11 +183,11 @@ Result<void> transfer(const Target& target, const std::string& member) {
 
 Result<std::size_t> snapshot(const Target& target, const std::string& file) {
   const auto bytes = ask(target, "snapshot", "{}");
-  if (!bytes) return tl::unexpected(bytes.error());
+  if (!bytes) return std::unexpected(bytes.error());
   if (const auto sound = machine::Machine::from_snapshot(*bytes); !sound) {
-    return tl::unexpected("what the store sent is no snapshot: " + sound.error());
+    return std::unexpected("what the store sent is no snapshot: " + sound.error());
   }
-  if (auto written = system::write_atomically(file, *bytes); !written) return tl::unexpected(written.error().message());
+  if (auto written = system::write_atomically(file, *bytes); !written) return std::unexpected(written.error().message());
   return bytes->size();
 }
 
@@ -195,9 +195,9 @@ namespace {
 
 Result<machine::Machine> read_snapshot(const std::string& file) {
   const auto bytes = system::read_file(file, kMaxSnapshot);
-  if (!bytes) return tl::unexpected(bytes.error().message());
+  if (!bytes) return std::unexpected(bytes.error().message());
   auto sound = machine::Machine::from_snapshot(*bytes);
-  if (!sound) return tl::unexpected(fmt::format("{} cannot be restored: {}. Nothing was changed.", file, sound.error()));
+  if (!sound) return std::unexpected(fmt::format("{} cannot be restored: {}. Nothing was changed.", file, sound.error()));
   return sound;
 }
 
@@ -213,17 +213,17 @@ Keys permanent_keys(const machine::Machine& state) {
 
 Result<void> choose_keys(const Target& target, machine::Machine& of_file, const ChooseKeys& choose) {
   const auto present = ask(target, "snapshot", "{}").and_then([](const std::string& bytes) { return machine::Machine::from_snapshot(bytes); });
-  if (!present) return tl::unexpected(present.error());
+  if (!present) return std::unexpected(present.error());
   const Keys before = permanent_keys(of_file), chosen = choose(before, permanent_keys(*present));
   const auto is_done = [&](machine::Operation operation) {
     return of_file.apply({.body = machine::Transaction{.compare = {}, .success = {std::move(operation)}, .failure = {}}}).outcome.answer.has_value();
   };
   for (const auto& [key, value] : before) {
-    if (!chosen.contains(key) && !is_done({machine::DeleteRequest{.keys = {.key = key}}})) return tl::unexpected(key + " cannot be left out");
+    if (!chosen.contains(key) && !is_done({machine::DeleteRequest{.keys = {.key = key}}})) return std::unexpected(key + " cannot be left out");
   }
   for (const auto& [key, value] : chosen) {
     const bool is_there = before.contains(key) && before.at(key) == value;
-    if (!is_there && !is_done({machine::PutRequest{.key = key, .value = value}})) return tl::unexpected("there is no room to keep " + key);
+    if (!is_there && !is_done({machine::PutRequest{.key = key, .value = value}})) return std::unexpected("there is no room to keep " + key);
   }
   return {};
 }
@@ -234,18 +234,18 @@ Result<membership::Home> open_for_recovery(const MemberSettings& settings) {
   struct stat owner {};
   if (::stat((directory + "/identity.json").c_str(), &owner) != 0) {
     const int error = errno;
-    if (error == ENOENT) return tl::unexpected(fmt::format("there is no consensus directory at {}: nothing can be recovered", directory));
-    return tl::unexpected(fmt::format("the consensus directory {} cannot be read: {}", directory, std::strerror(error)));
+    if (error == ENOENT) return std::unexpected(fmt::format("there is no consensus directory at {}: nothing can be recovered", directory));
+    return std::unexpected(fmt::format("the consensus directory {} cannot be read: {}", directory, std::strerror(error)));
   }
   // Files of another owner in it would keep the service from starting.
   if (owner.st_uid != ::geteuid()) {
-    return tl::unexpected(fmt::format("the consensus directory {} belongs to another user (uid {}): run this as that user",
+    return std::unexpected(fmt::format("the consensus directory {} belongs to another user (uid {}): run this as that user",
                                       directory, owner.st_uid));
   }
   auto home = membership::Home::open(directory);
-  if (!home) return tl::unexpected(home.error());
+  if (!home) return std::unexpected(home.error());
   if (home->identity().standing != membership::Standing::kMember) {
-    return tl::unexpected(fmt::format("{} belongs to no cluster: there is nothing to recover", directory));
+    return std::unexpected(fmt::format("{} belongs to no cluster: there is nothing to recover", directory));
   }
   return home;
 }
@@ -253,23 +253,23 @@ Result<membership::Home> open_for_recovery(const MemberSettings& settings) {
 }  // namespace
 
 Result<void> check_snapshot(const std::string& file) {
-  if (const auto read = read_snapshot(file); !read) return tl::unexpected(read.error());
+  if (const auto read = read_snapshot(file); !read) return std::unexpected(read.error());
   return {};
 }
 
 Result<void> restore(const Target& target, const std::string& file, const ChooseKeys& choose) {
   auto state = read_snapshot(file);
-  if (!state) return tl::unexpected(state.error());
+  if (!state) return std::unexpected(state.error());
   if (const auto chosen = choose ? choose_keys(target, *state, choose) : Result<void>(); !chosen) {
-    return tl::unexpected(fmt::format("{} cannot be restored: {}. Nothing was changed.", file, chosen.error()));
+    return std::unexpected(fmt::format("{} cannot be restored: {}. Nothing was changed.", file, chosen.error()));
   }
   auto answered = ask(target, "restore", state->snapshot());
-  if (!answered) return tl::unexpected(answered.error());
+  if (!answered) return std::unexpected(answered.error());
   return {};
 }
 
 Result<void> check_recovery(const MemberSettings& settings) {
-  if (auto home = open_for_recovery(settings); !home) return tl::unexpected(home.error());
+  if (auto home = open_for_recovery(settings); !home) return std::unexpected(home.error());
   return {};
 }
 
@@ -279,7 +279,7 @@ Result<std::string> objection_to_recovery(const MemberSettings& settings) {
 
 Result<void> recover(const MemberSettings& settings) {
   auto home = open_for_recovery(settings);
-  if (!home) return tl::unexpected(home.error());
+  if (!home) return std::unexpected(home.error());
   const raft::Member alone{.id = home->identity().raft_id, .address = settings.raft_advertise, .role = raft::Role::kVoter};
   return home->become_another_cluster(membership::random_id(), [&](const std::string& directory) {
     const raft::ReplicaSettings replica{.directory = directory, .id = alone.id, .address = alone.address};

@@ -5,11 +5,11 @@
 
 #include <boost/json/value.hpp>
 #include <chrono>
+#include <expected>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "consensus/server/access.hpp"
@@ -25,7 +25,7 @@ struct Target {
 };
 
 template <typename T>
-using Result = tl::expected<T, std::string>;
+using Result = std::expected<T, std::string>;
 
 // The first of them that listens; the error names each and why not. So that an operator may say where the store should be.
 Result<Target> find_listening(const std::vector<Target>& targets);

@@ -23,7 +23,7 @@ using membership::Request;
 using raft::Self;
 using Clock = std::chrono::steady_clock;
 using namespace std::chrono_literals;
-using Done = tl::expected<void, std::string>;
+using Done = std::expected<void, std::string>;
 
 namespace {
 
@@ -116,7 +116,7 @@ Done reread_secrets(MemberSettings& settings) {
   return settings.reread_secrets(settings.security);
 }
 
-tl::expected<raft::PeerTls, std::string> peer_tls_of(const MemberSettings& settings) {
+std::expected<raft::PeerTls, std::string> peer_tls_of(const MemberSettings& settings) {
   return raft::make_peer_tls(settings.security, settings.scope,
                              fmt::format("{} at {}", settings.name, settings.raft_advertise));
 }
@@ -125,19 +125,19 @@ tl::expected<raft::PeerTls, std::string> peer_tls_of(const MemberSettings& setti
 
 Done Node::Impl::open() {
   auto opened = membership::Home::open(settings.data_dir);
-  if (!opened) return tl::unexpected(opened.error());
+  if (!opened) return std::unexpected(opened.error());
   home = std::move(*opened);
   if (!settings.security.allows_peers()) {
     const bool alone = membership::founding_list(settings.peers, settings.raft_advertise).size() == 1;
     if (alone) return {};  // nobody is talked to, so nothing can be overheard
-    return tl::unexpected(
+    return std::unexpected(
         std::string("embedded.peers names other nodes, but neither embedded.secret nor embedded.certfile is set: nodes "
                     "never talk in clear. Set the same secret on all of them."));
   }
   // A node that begins anew within its process has the settings of that process's start.
   if (const auto read = reread_secrets(settings); !read) log(LogLevel::kWarning, read.error());
   auto tls = peer_tls_of(settings);
-  if (!tls) return tl::unexpected(tls.error());
+  if (!tls) return std::unexpected(tls.error());
   link = std::make_unique<raft::Link>(executor, std::move(*tls), [this] { return self(); }, log);
   calls = std::make_unique<raft::Calls>(executor, *link);
   return link->listen(settings.raft_listen, [this](raft::Hello hello, raft::SecureStream stream) {
@@ -165,7 +165,7 @@ Done Node::Impl::start_raft() {
       },
       .failed = [this](std::string why) { fail(std::move(why)); }};
   auto opened = raft::Replica::open(executor, replica_settings(settings, *home), std::move(hooks));
-  if (!opened) return tl::unexpected(opened.error());
+  if (!opened) return std::unexpected(opened.error());
   replica = std::move(*opened);
   const auto& identity = home->identity();
   // After a recovery the snapshot may name a cluster of before, also where it came from the leader. The directory's mark
@@ -443,10 +443,10 @@ std::string Node::obstacle() const {
 }
 bool Node::is_member() const { return impl_->steward != nullptr; }
 
-asio::awaitable<tl::expected<machine::Outcome, ProposeFailure>> Node::propose(machine::Command command, Moment deadline) {
+asio::awaitable<std::expected<machine::Outcome, ProposeFailure>> Node::propose(machine::Command command, Moment deadline) {
   return impl_->proposer->propose(std::move(command), deadline);
 }
-asio::awaitable<tl::expected<ReadOutcome, ProposeFailure>> Node::read(machine::Transaction transaction, Moment deadline) {
+asio::awaitable<std::expected<ReadOutcome, ProposeFailure>> Node::read(machine::Transaction transaction, Moment deadline) {
   return impl_->proposer->read(std::move(transaction), deadline);
 }
 
@@ -555,7 +555,7 @@ Done Node::reload_security() {
   if (auto read = reread_secrets(impl_->settings); !read) return read;
   // Deriving a key holds Raft up for a moment.
   if (!before.has_certificates() && before == impl_->settings.security) return {};
-  return peer_tls_of(impl_->settings).map([this](raft::PeerTls tls) { impl_->link->renew(std::move(tls)); });
+  return peer_tls_of(impl_->settings).transform([this](raft::PeerTls tls) { impl_->link->renew(std::move(tls)); });
 }
 
 asio::awaitable<std::vector<std::string>> Node::members_without_newest_proof() {

@@ -3,11 +3,11 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <map>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "consensus/log.hpp"
 #include "consensus/machine/machine.hpp"
@@ -48,7 +48,7 @@ class Node {
 
   // Opens the directory, listens for other nodes, finds the way into a cluster and starts Raft. Takes as long as the
   // other nodes take; the error ends the program.
-  boost::asio::awaitable<tl::expected<void, std::string>> start();
+  boost::asio::awaitable<std::expected<void, std::string>> start();
   // Gives leadership to somebody else, if there is somebody, within a short time.
   boost::asio::awaitable<void> retire();
 
@@ -59,9 +59,9 @@ class Node {
   std::string obstacle() const;
 
   bool is_member() const;  // from here on all below may be used
-  boost::asio::awaitable<tl::expected<machine::Outcome, ProposeFailure>> propose(machine::Command command,
+  boost::asio::awaitable<std::expected<machine::Outcome, ProposeFailure>> propose(machine::Command command,
                                                                                 Moment deadline);
-  boost::asio::awaitable<tl::expected<ReadOutcome, ProposeFailure>> read(machine::Transaction transaction,
+  boost::asio::awaitable<std::expected<ReadOutcome, ProposeFailure>> read(machine::Transaction transaction,
                                                                         Moment deadline);
   boost::asio::awaitable<membership::Reply> remove_member(std::uint64_t raft_id, Moment deadline);
   // Asks a node that belongs to no cluster to join this one; it does so by itself soon after. Done when it is a member.
@@ -78,7 +78,7 @@ class Node {
   // Asks every other member whether it is there: by id, those that answer within the time, and this one.
   boost::asio::awaitable<std::map<std::uint64_t, Presence>> reachable_members(std::chrono::milliseconds patience);
   // Reads the secrets and the authorities again: raft::Link::renew.
-  tl::expected<void, std::string> reload_security();
+  std::expected<void, std::string> reload_security();
   // The other members that do not prove to have the newest of them: by name, else by address.
   boost::asio::awaitable<std::vector<std::string>> members_without_newest_proof();
   std::vector<raft::Self> rivals() const;  // raft::Link::rivals

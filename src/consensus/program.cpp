@@ -32,7 +32,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-using Done = tl::expected<void, std::string>;
+using Done = std::expected<void, std::string>;
 
 // What stands against a start stands against the next one too: the guardian then ends the service, unless PostgreSQL runs.
 constexpr int kCannotStart = 78;  // sysexits.h EX_CONFIG
@@ -73,7 +73,7 @@ Done check_client_port(const StoreProgramSettings& settings) {
   const bool certificates_asked =
       settings.client_tls && settings.client_tls->verify_client == net::VerifyClient::kRequired;
   if (certificates_asked || settings.client_user) return {};
-  return tl::unexpected(fmt::format(
+  return std::unexpected(fmt::format(
       "embedded.client_listen is {}, which others can reach, but neither client certificates nor a client user are "
       "configured: everybody could change the cluster. Listen on 127.0.0.1, or configure one of them.",
       to_string(*settings.client_listen)));
@@ -115,7 +115,7 @@ Done Program::serve() {
   server = std::make_unique<net::HttpServer>(loop.get_executor(), handler, limits, doorkeeper);
   if (!settings.unix_socket.empty()) {
     if (auto bound = server->listen(net::ListenUnix{.path = settings.unix_socket}); !bound) {
-      return tl::unexpected(bound.error().what);
+      return std::unexpected(bound.error().what);
     }
   }
   if (settings.client_listen) {
@@ -125,7 +125,7 @@ Done Program::serve() {
                                 .finds_users = true};
     const auto bound = server->listen(listen);
     if (bound) return {};
-    if (!settings.client_port_if_free) return tl::unexpected(bound.error().what);
+    if (!settings.client_port_if_free) return std::unexpected(bound.error().what);
     node->withdraw_client_urls();
     settings.log(LogLevel::kInfo, fmt::format("no port for clients of etcd's API ({}); embedded.client_listen can name another", bound.error().what));
   }

@@ -50,7 +50,7 @@ Proposer::Proposer(asio::any_io_executor executor, raft::Replica& replica, Renew
       leadership_(leadership),
       client_(membership::random_id()) {}
 
-asio::awaitable<tl::expected<Outcome, ProposeFailure>> Proposer::propose(Command command, Moment deadline) {
+asio::awaitable<std::expected<Outcome, ProposeFailure>> Proposer::propose(Command command, Moment deadline) {
   const auto begun = Clock::now();
   // Keeping alive twice is keeping alive; everything else must not happen twice.
   if (command.origin.client == 0 && !std::holds_alternative<machine::KeepAlive>(command.body)) {
@@ -62,7 +62,7 @@ asio::awaitable<tl::expected<Outcome, ProposeFailure>> Proposer::propose(Command
     if (status.state == raft::State::kLeader) {
       auto submitted = co_await submit(command, Clock::now() - begun, deadline);
       if (submitted) co_return std::move(*submitted);
-      if (submitted.error() == raft::SubmitError::kTooLate) co_return tl::unexpected(ProposeFailure::kTooLate);
+      if (submitted.error() == raft::SubmitError::kTooLate) co_return std::unexpected(ProposeFailure::kTooLate);
       if (submitted.error() == raft::SubmitError::kLost) may_have_happened = true;
     } else if (status.leader_id != 0 && calls_ != nullptr) {
       membership::ForwardCommand forward;
@@ -73,19 +73,19 @@ asio::awaitable<tl::expected<Outcome, ProposeFailure>> Proposer::propose(Command
       if (reply.verdict == Verdict::kDone) {
         auto outcome = machine::decode_outcome(reply.outcome);
         if (outcome) co_return std::move(*outcome);
-        co_return tl::unexpected(ProposeFailure::kUnknown);  // done, with an answer that this program does not know
+        co_return std::unexpected(ProposeFailure::kUnknown);  // done, with an answer that this program does not know
       }
       if (reply.verdict == Verdict::kRefused) {
-        co_return tl::unexpected(reply.reason == kTooLate ? ProposeFailure::kTooLate : ProposeFailure::kUnread);
+        co_return std::unexpected(reply.reason == kTooLate ? ProposeFailure::kTooLate : ProposeFailure::kUnread);
       }
       if (reply.verdict == Verdict::kUnknown) may_have_happened = true;
     }
     co_await leadership_.wait_until(std::min(deadline, Clock::now() + kPause));
   }
-  co_return tl::unexpected(may_have_happened ? ProposeFailure::kUnknown : ProposeFailure::kNoLeader);
+  co_return std::unexpected(may_have_happened ? ProposeFailure::kUnknown : ProposeFailure::kNoLeader);
 }
 
-asio::awaitable<tl::expected<ReadOutcome, ProposeFailure>> Proposer::read(machine::Transaction transaction,
+asio::awaitable<std::expected<ReadOutcome, ProposeFailure>> Proposer::read(machine::Transaction transaction,
                                                                         Moment deadline) {
   while (Clock::now() < deadline) {
     const auto status = replica_.status();
@@ -102,13 +102,13 @@ asio::awaitable<tl::expected<ReadOutcome, ProposeFailure>> Proposer::read(machin
       if (reply.verdict == Verdict::kDone && outcome) {
         ReadOutcome read{.revision = outcome->revision, .answer = machine::TransactionOutcome{}};
         if (outcome->answer) read.answer = std::get<machine::TransactionOutcome>(std::move(*outcome->answer));
-        else read.answer = tl::unexpected(outcome->answer.error());
+        else read.answer = std::unexpected(outcome->answer.error());
         co_return read;
       }
     }
     co_await leadership_.wait_until(std::min(deadline, Clock::now() + kPause));
   }
-  co_return tl::unexpected(ProposeFailure::kNoLeader);
+  co_return std::unexpected(ProposeFailure::kNoLeader);
 }
 
 asio::awaitable<Reply> Proposer::ask_leader(membership::Request request, Moment deadline) {
@@ -150,7 +150,7 @@ asio::awaitable<Reply> Proposer::answer(membership::ForwardRead forwarded) {
   Outcome outcome{.revision = replica_.machine().revision()};
   auto read = replica_.machine().read(forwarded.transaction);
   if (read) outcome.answer = machine::Answer(std::move(*read));
-  else outcome.answer = tl::unexpected(read.error());
+  else outcome.answer = std::unexpected(read.error());
   Reply reply;
   reply.outcome = machine::encode(outcome);
   co_return reply;
@@ -159,7 +159,7 @@ asio::awaitable<Reply> Proposer::answer(membership::ForwardRead forwarded) {
 asio::awaitable<Proposer::Submitted> Proposer::submit(Command command, std::chrono::nanoseconds waited,
                                                       Moment deadline) {
   if (const auto* alive = std::get_if<machine::KeepAlive>(&command.body)) {
-    if (waited_too_long(replica_.machine(), *alive, waited)) co_return tl::unexpected(raft::SubmitError::kTooLate);
+    if (waited_too_long(replica_.machine(), *alive, waited)) co_return std::unexpected(raft::SubmitError::kTooLate);
     auto kept = co_await renewals_.keep_alive(alive->id, deadline);
     if (kept) co_return std::move(*kept);
   }
@@ -167,7 +167,7 @@ asio::awaitable<Proposer::Submitted> Proposer::submit(Command command, std::chro
   replica_.submit(std::move(command), waited, [pending](Submitted submitted) { pending->finish(std::move(submitted)); });
   auto submitted = co_await pending->wait_until(deadline);
   if (submitted) co_return std::move(*submitted);
-  co_return tl::unexpected(raft::SubmitError::kLost);
+  co_return std::unexpected(raft::SubmitError::kLost);
 }
 
 asio::awaitable<bool> Proposer::reach_barrier(Moment deadline) {
@@ -182,7 +182,7 @@ asio::awaitable<Reply> Proposer::ask(std::uint64_t id, membership::Request reque
   const auto address = address_of(id);
   if (address.empty()) co_return verdict(Verdict::kNotLeader);
   const auto timeout = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - Clock::now());
-  using Answered = tl::expected<std::string, raft::CallError>;
+  using Answered = std::expected<std::string, raft::CallError>;
   auto pending = std::make_shared<Pending<Answered>>(executor_);
   asio::co_spawn(executor_, calls_->call(address, id, membership::encode(request), std::max(timeout, 1ms)),
                  [pending](const std::exception_ptr& thrown, Answered answered) {

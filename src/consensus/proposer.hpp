@@ -5,9 +5,9 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <expected>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "consensus/bell.hpp"
 #include "consensus/membership/messages.hpp"
@@ -27,7 +27,7 @@ const char* to_string(ProposeFailure failure);
 
 struct ReadOutcome {
   machine::Revision revision = 0;
-  tl::expected<machine::TransactionOutcome, machine::Refusal> answer;
+  std::expected<machine::TransactionOutcome, machine::Refusal> answer;
 };
 
 class Proposer {
@@ -35,10 +35,10 @@ class Proposer {
   // `calls` is null for a cluster of one. `leadership` rings when term, leader or state change.
   Proposer(boost::asio::any_io_executor executor, raft::Replica& replica, Renewals& renewals, raft::Calls* calls, Bell& leadership);
 
-  boost::asio::awaitable<tl::expected<machine::Outcome, ProposeFailure>> propose(machine::Command command,
+  boost::asio::awaitable<std::expected<machine::Outcome, ProposeFailure>> propose(machine::Command command,
                                                                                 Moment deadline);
   // The result of a read-only transaction that reflects everything acknowledged before the call.
-  boost::asio::awaitable<tl::expected<ReadOutcome, ProposeFailure>> read(machine::Transaction transaction,
+  boost::asio::awaitable<std::expected<ReadOutcome, ProposeFailure>> read(machine::Transaction transaction,
                                                                         Moment deadline);
   // Asks the leader, wherever it is; for requests that a member hands on. Not repeated once it may have arrived.
   boost::asio::awaitable<membership::Reply> ask_leader(membership::Request request, Moment deadline);
@@ -48,7 +48,7 @@ class Proposer {
   boost::asio::awaitable<membership::Reply> answer(membership::ForwardRead forwarded);
 
  private:
-  using Submitted = tl::expected<machine::Outcome, raft::SubmitError>;
+  using Submitted = std::expected<machine::Outcome, raft::SubmitError>;
   boost::asio::awaitable<Submitted> submit(machine::Command command, std::chrono::nanoseconds waited, Moment deadline);
   boost::asio::awaitable<bool> reach_barrier(Moment deadline);
   boost::asio::awaitable<membership::Reply> ask(std::uint64_t id, membership::Request request, Moment deadline,

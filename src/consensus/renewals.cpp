@@ -81,7 +81,7 @@ asio::awaitable<std::optional<Renewals::Kept>> Renewals::keep_alive(machine::Lea
       .term = replica_.status().term, .lease = id, .ttl_ms = static_cast<std::uint64_t>(lease->ttl_ms)};
   Request request(note);
   const auto noted = co_await ask_majority(std::move(request), std::min(deadline, Clock::now() + ttl));
-  if (!noted) co_return Kept(tl::unexpected(raft::SubmitError::kLost));
+  if (!noted) co_return Kept(std::unexpected(raft::SubmitError::kLost));
   co_return Kept(outcome);
 }
 

@@ -20,7 +20,7 @@ class Renewals {
   Renewals(boost::asio::any_io_executor executor, raft::Replica& replica, raft::Calls* calls, std::uint64_t own_id)
       : executor_(std::move(executor)), replica_(replica), calls_(calls), own_id_(own_id) {}
 
-  using Kept = tl::expected<machine::Outcome, raft::SubmitError>;
+  using Kept = std::expected<machine::Outcome, raft::SubmitError>;
   // Call it on the leader. Nothing: this keep-alive cannot be done in memory, and has to be an entry of the log.
   boost::asio::awaitable<std::optional<Kept>> keep_alive(machine::LeaseId id, Moment deadline);
   // To be called when this node has begun to lead.

@@ -23,7 +23,7 @@ struct MemberSettings {
   std::vector<std::string> peers = {};  // embedded.peers, seeds; may name this node too
   raft::PeerSecurity security = {};     // needed as soon as there are peers
   // Gives `security` the secrets that the node's file has now. Returns why that cannot be read.
-  std::function<tl::expected<void, std::string>(raft::PeerSecurity& security)> reread_secrets = {};
+  std::function<std::expected<void, std::string>(raft::PeerSecurity& security)> reread_secrets = {};
 
   bool form_alone = false;        // an empty PGDATA, or --form-new-cluster: a cluster of one may be formed
   // Why this node must found no cluster at present, although it may join one; empty: it may.

@@ -20,7 +20,7 @@ using RaftMembers = std::vector<raft::Member>;
 void log_nothing(LogLevel /*level*/, const std::string& /*text*/) {}
 
 // Opens the replica only to read its members. The loop never runs, so it neither votes nor stands for election.
-tl::expected<RaftMembers, std::string> members_in_log(const MemberSettings& settings, const membership::Home& home) {
+std::expected<RaftMembers, std::string> members_in_log(const MemberSettings& settings, const membership::Home& home) {
   boost::asio::io_context loop{1};
   raft::Replica::Hooks hooks{.log = log_nothing,
                              .connect = [](std::uint64_t, std::uint64_t, const std::string&) {},
@@ -31,15 +31,15 @@ tl::expected<RaftMembers, std::string> members_in_log(const MemberSettings& sett
       loop.get_executor(),
       {.directory = home.raft_directory(), .id = home.identity().raft_id, .address = settings.raft_advertise},
       std::move(hooks));
-  if (!replica) return tl::unexpected(replica.error());
+  if (!replica) return std::unexpected(replica.error());
   return (*replica)->members();
 }
 
-tl::expected<Conditions, std::string> inquire(const MemberSettings& settings, std::uint64_t own_id,
-                                              const std::set<std::string>& addresses) {
+std::expected<Conditions, std::string> inquire(const MemberSettings& settings, std::uint64_t own_id,
+                                               const std::set<std::string>& addresses) {
   constexpr std::chrono::milliseconds kPatience{2'000};
   auto tls = raft::make_peer_tls(settings.security, settings.scope, settings.name + " at " + settings.raft_advertise);
-  if (!tls) return tl::unexpected(tls.error());
+  if (!tls) return std::unexpected(tls.error());
   boost::asio::io_context loop{1};
   // We name no cluster, so that a member answers too that has already recovered and so has a new cluster id.
   const auto self = [&] {
@@ -87,15 +87,15 @@ std::string objection(const membership::Identity& own, const RaftMembers& member
 
 }  // namespace
 
-tl::expected<std::string, std::string> ask_survivors(const MemberSettings& settings, const membership::Home& home) {
+std::expected<std::string, std::string> ask_survivors(const MemberSettings& settings, const membership::Home& home) {
   if (!settings.security.allows_peers()) return std::string();  // it never had any
   const auto members = members_in_log(settings, home);
-  if (!members) return tl::unexpected(members.error());
+  if (!members) return std::unexpected(members.error());
   std::set<std::string> addresses(settings.peers.begin(), settings.peers.end());
   for (const auto& member : *members) addresses.insert(member.address);
   addresses.erase(settings.raft_advertise);
   const auto conditions = inquire(settings, home.identity().raft_id, addresses);
-  if (!conditions) return tl::unexpected("the other members cannot be asked: " + conditions.error());
+  if (!conditions) return std::unexpected("the other members cannot be asked: " + conditions.error());
   return objection(home.identity(), *members, *conditions);
 }
 

@@ -10,6 +10,6 @@ namespace matriarch::consensus {
 
 // Asks every member that its log names, and every peer of its settings. Returns a sentence that says why it should not
 // recover alone; empty if no answer speaks against it. Blocks for two seconds at most.
-tl::expected<std::string, std::string> ask_survivors(const MemberSettings& settings, const membership::Home& home);
+std::expected<std::string, std::string> ask_survivors(const MemberSettings& settings, const membership::Home& home);
 
 }  // namespace matriarch::consensus

@@ -200,8 +200,8 @@ ports::StoreResult<std::shared_ptr<const model::Cluster>> Context::ask_member(co
     if (!cluster.empty() && scope != cluster) throw Failure{fmt::format("{} is a member of \"{}\", not of \"{}\"", api_url_, scope, cluster)};
   };
   const auto no_answer = [](const CallResult& answer) {
-    if (answer && answer->status == 503) return tl::unexpected(ports::StoreError{.what = "the member that was asked does not reach it"});
-    return tl::unexpected(ports::StoreError{.what = describe(answer) + (answer ? "" : "; does the service of that node run?")});
+    if (answer && answer->status == 503) return std::unexpected(ports::StoreError{.what = "the member that was asked does not reach it"});
+    return std::unexpected(ports::StoreError{.what = describe(answer) + (answer ? "" : "; does the service of that node run?")});
   };
   const auto whole = call({.api_url = api_url_, .endpoint = "matriarch/cluster", .timeout = store_timeout(), .with_login = asks_for_secrets_});
   if (!whole) return no_answer(whole);
@@ -242,7 +242,7 @@ ports::StoreResult<std::shared_ptr<const model::Cluster>> Context::try_read(cons
     if (auto moved = follow_move(view.has_value())) return moved;
   }
   if (view && (*view)->is_closed()) {
-    return tl::unexpected(ports::StoreError{ports::StoreFailure::kConflict, next_settings_ ? "the cluster is between two stores: the members' logs say what they wait for"
+    return std::unexpected(ports::StoreError{ports::StoreFailure::kConflict, next_settings_ ? "the cluster is between two stores: the members' logs say what they wait for"
                                                                                           : "the cluster has moved to another store: use a member's configuration"});
   }
   if (!view) view.error().what = said_plainly(settings_, std::move(view.error().what), why_node_ended());
@@ -277,7 +277,7 @@ std::vector<CallResult> Context::call_all(std::vector<Call> calls) {
   std::size_t missing = calls.size();
   for (std::size_t i = 0; i < calls.size(); ++i) {
     asio::co_spawn(io_, calls_->call(std::move(calls[i])), [&, i](std::exception_ptr thrown, CallResult result) {
-      if (thrown) result = tl::unexpected(net::NetError{.failure = net::NetFailure::kProtocol, .what = "the call failed"});
+      if (thrown) result = std::unexpected(net::NetError{.failure = net::NetFailure::kProtocol, .what = "the call failed"});
       answers[i] = std::move(result);
       --missing;
     });
@@ -289,7 +289,7 @@ std::vector<CallResult> Context::call_all(std::vector<Call> calls) {
   return results;
 }
 
-tl::expected<StatementAnswer, StatementFailure> Context::run_statement(std::map<std::string, std::string> conninfo, const std::string& sql,
+std::expected<StatementAnswer, StatementFailure> Context::run_statement(std::map<std::string, std::string> conninfo, const std::string& sql,
                                                                        std::optional<bool> in_recovery) {
   if (!world_.run_statement) throw Failure{"this program was built without a database client"};
   conninfo["connect_timeout"] = "5";

@@ -112,7 +112,7 @@ class Context {
   system::Wait waiting(model::Milliseconds limit, model::Milliseconds pause);
   void sleep_for(model::Milliseconds duration);  // between the rounds of what has no end
   // With what every connection of this tool has.
-  tl::expected<StatementAnswer, StatementFailure> run_statement(std::map<std::string, std::string> conninfo, const std::string& sql,
+  std::expected<StatementAnswer, StatementFailure> run_statement(std::map<std::string, std::string> conninfo, const std::string& sql,
                                                                 std::optional<bool> in_recovery);
   std::unique_ptr<SqlSession> open_session(std::map<std::string, std::string> conninfo) const;
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -10,7 +11,6 @@
 #include <ostream>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "ctl/nodes/local_servers.hpp"
@@ -25,7 +25,7 @@
 namespace matriarch::ctl {
 
 // Opens the store of the cluster `settings.scope` for an operator: reads and writes, no session. The error is for the operator.
-using OpenStore = std::function<tl::expected<std::unique_ptr<ports::Store>, std::string>(boost::asio::any_io_executor executor,
+using OpenStore = std::function<std::expected<std::unique_ptr<ports::Store>, std::string>(boost::asio::any_io_executor executor,
                                                                                          const model::Settings& settings)>;
 // How members' APIs are called; empty: over HTTP with the credentials and certificates of the settings.
 using MakeCalls = std::function<std::unique_ptr<MemberCalls>(boost::asio::any_io_executor executor, const model::Settings& settings)>;

@@ -57,7 +57,7 @@ system::SystemResult<void> send_control(const system::Fd& socket, const ControlM
 system::SystemResult<std::optional<ReceivedControl>> receive_control(const system::Fd& socket) {
   ReceivedControl received;
   auto got = system::receive_message(socket, std::as_writable_bytes(std::span(&received.message, 1)));
-  if (!got) return tl::unexpected(got.error());
+  if (!got) return std::unexpected(got.error());
   if (!*got) return std::optional<ReceivedControl>();
   const ControlMessage expected;
   const ControlMessage& message = received.message;

@@ -16,7 +16,7 @@ bool is_readable(std::span<const pollfd> ready, int fd) {
 
 system::SystemResult<ControlServer> ControlServer::listen(const std::string& path) {
   auto listener = system::listen_seqpacket(path);
-  if (!listener) return tl::unexpected(listener.error());
+  if (!listener) return std::unexpected(listener.error());
   return ControlServer(std::move(*listener));
 }
 

@@ -78,12 +78,12 @@ struct Guardian::Parts {
   ControlServer control;
 };
 
-tl::expected<std::unique_ptr<Guardian>, std::string> Guardian::start(Job job, std::optional<Inheritance> inherited) {
-  const auto complaint = [](const auto& failure) { return tl::unexpected(failure.error().message()); };
+std::expected<std::unique_ptr<Guardian>, std::string> Guardian::start(Job job, std::optional<Inheritance> inherited) {
+  const auto complaint = [](const auto& failure) { return std::unexpected(failure.error().message()); };
   system::ignore_sigpipe();
   auto page = inherited ? Page::take_over(std::move(inherited->page)) : make_page(job.run_directory);
   if (!page && page.error().code == EWOULDBLOCK) {
-    return tl::unexpected("another guardian runs in " + job.run_directory);
+    return std::unexpected("another guardian runs in " + job.run_directory);
   }
   if (!page) return complaint(page);
   if (auto made = system::become_child_subreaper(); !made) return complaint(made);
@@ -304,7 +304,7 @@ void Guardian::obey(const Orders& orders) {
 void Guardian::start_program(Program& program, const char* name) {
   if (const auto started = program.start(); !started) {
     journal_.say("cannot start the %s: %s", name, started.error().message().c_str());
-    timer_.set_at(std::chrono::nanoseconds(0));  // its end is to be seen at once
+    (void)timer_.set_at(std::chrono::nanoseconds(0));  // its end is to be seen at once
     return;
   }
   journal_.say("%s started, process %lld", name, static_cast<long long>(program.process().pid));

@@ -37,7 +37,7 @@ class Guardian {
  public:
   // Takes the run directory into possession, finds what runs, and fences it if it must, before anything else.
   // The error is for the operator. `inherited`: this process was a guardian before.
-  static tl::expected<std::unique_ptr<Guardian>, std::string> start(Job job, std::optional<Inheritance> inherited);
+  static std::expected<std::unique_ptr<Guardian>, std::string> start(Job job, std::optional<Inheritance> inherited);
 
   // Until the end; the exit code.
   int run();

@@ -48,7 +48,7 @@ system::SystemResult<void> Instance::adopt(const ProcessRef& postmaster) {
     return system::failed_with(ESRCH, "adopt the postmaster " + std::to_string(postmaster.pid));
   }
   auto pidfd = system::open_pidfd_of(*stat);
-  if (!pidfd) return tl::unexpected(pidfd.error());
+  if (!pidfd) return std::unexpected(pidfd.error());
   postmaster_ = postmaster;
   pidfd_ = std::move(*pidfd);
   is_child_ = stat->parent == ::getpid();

@@ -14,10 +14,10 @@ bool is_absolute(std::string_view path) {
 }
 
 // Stores one record in the job; the complaint when it cannot.
-tl::expected<void, std::string> take(Job& job, const Record& record) {
-  const auto number = [&record](std::int64_t least, std::int64_t most, auto& target) -> tl::expected<void, std::string> {
+std::expected<void, std::string> take(Job& job, const Record& record) {
+  const auto number = [&record](std::int64_t least, std::int64_t most, auto& target) -> std::expected<void, std::string> {
     const auto parsed = parse_number(record, least, most);
-    if (!parsed) return tl::unexpected(parsed.error());
+    if (!parsed) return std::unexpected(parsed.error());
     target = std::remove_reference_t<decltype(target)>(*parsed);
     return {};
   };
@@ -47,7 +47,7 @@ tl::expected<void, std::string> take(Job& job, const Record& record) {
   return {};
 }
 
-tl::expected<void, std::string> require_complete(const Job& job) {
+std::expected<void, std::string> require_complete(const Job& job) {
   if (!is_absolute(job.run_directory)) return complaint("run_directory is not an absolute path");
   if (!is_absolute(job.data_directory)) return complaint("data_directory is not an absolute path");
   if (!is_absolute(job.program)) return complaint("program is not an absolute path");
@@ -74,14 +74,14 @@ std::string serialize(const Job& job) {
   return writer.text();
 }
 
-tl::expected<Job, std::string> parse_job(std::string_view text) {
+std::expected<Job, std::string> parse_job(std::string_view text) {
   const auto records = parse_records(text, kJobFormat);
-  if (!records) return tl::unexpected(records.error());
+  if (!records) return std::unexpected(records.error());
   Job job;
   for (const Record& record : *records) {
-    if (auto taken = take(job, record); !taken) return tl::unexpected(taken.error());
+    if (auto taken = take(job, record); !taken) return std::unexpected(taken.error());
   }
-  if (auto complete = require_complete(job); !complete) return tl::unexpected(complete.error());
+  if (auto complete = require_complete(job); !complete) return std::unexpected(complete.error());
   return job;
 }
 
@@ -93,9 +93,9 @@ std::string serialize(const Launch& launch) {
   return writer.text();
 }
 
-tl::expected<Launch, std::string> parse_launch(std::string_view text) {
+std::expected<Launch, std::string> parse_launch(std::string_view text) {
   const auto records = parse_records(text, kLaunchFormat);
-  if (!records) return tl::unexpected(records.error());
+  if (!records) return std::unexpected(records.error());
   Launch launch;
   for (const Record& record : *records) {
     if (record.key == "argument") {

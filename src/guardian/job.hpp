@@ -5,9 +5,9 @@
 #pragma once
 
 #include <chrono>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace matriarch::guardian {
@@ -27,7 +27,7 @@ struct Job {
 
 std::string serialize(const Job& job);
 // Any text yields a job that can be carried out, or the complaint an operator needs.
-tl::expected<Job, std::string> parse_job(std::string_view text);
+std::expected<Job, std::string> parse_job(std::string_view text);
 
 struct Launch {
   std::vector<std::string> argv;         // argv[0] absolute, or a name to be found in the guardian's PATH
@@ -37,6 +37,6 @@ struct Launch {
 };
 
 std::string serialize(const Launch& launch);
-tl::expected<Launch, std::string> parse_launch(std::string_view text);
+std::expected<Launch, std::string> parse_launch(std::string_view text);
 
 }  // namespace matriarch::guardian

@@ -49,7 +49,7 @@ system::SystemResult<void> Journal::start() {
   system::Fd write_end(ends[1]);
   if (::fcntl(write_end.get(), F_SETFL, O_NONBLOCK) != 0) return system::failed("make the journal non-blocking");
   const auto writer = start_thread(copy_to_stderr, reinterpret_cast<void*>(static_cast<std::intptr_t>(read_end.get())));
-  if (!writer) return tl::unexpected(writer.error());
+  if (!writer) return std::unexpected(writer.error());
   writer_ = *writer;
   read_end.release();  // the thread's now
   has_writer_ = true;

@@ -24,12 +24,12 @@ constexpr Instant kNever = Instant::max();
 
 system::SystemResult<LastResort> LastResort::watch(const std::string& run_directory, const std::string& data_directory) {
   auto page = open_page(run_directory);
-  if (!page) return tl::unexpected(page.error());
+  if (!page) return std::unexpected(page.error());
   const auto guardian = page->acknowledgement().read();
   if (guardian.status != ReadStatus::kGood) return system::failed_with(ESRCH, "find the guardian of " + run_directory);
   const ProcessRef& process = guardian.value.guardian;
   auto pidfd = system::open_pidfd_of({.pid = static_cast<pid_t>(process.pid), .start_ticks = process.start_ticks});
-  if (!pidfd) return tl::unexpected(pidfd.error());
+  if (!pidfd) return std::unexpected(pidfd.error());
   return LastResort(std::move(*page), std::move(*pidfd), resolved(data_directory));
 }
 

@@ -44,7 +44,7 @@ Layout& layout_of(const system::SharedMapping& mapping) noexcept {
 
 system::SystemResult<Header> header_of_this_boot() {
   const auto text = system::read_file("/proc/sys/kernel/random/boot_id", 4096);
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   Header header{.magic = kMagic, .version = Page::kLayout, .size = Page::kSize};
   std::memcpy(header.boot_id.data(), text->data(), std::min(text->size(), kBootIdSize));
   return header;
@@ -113,21 +113,21 @@ std::string_view name(FenceReason reason) {
 
 system::SystemResult<Page> Page::map(system::Fd fd) {
   auto mapping = system::map_shared(fd, kSize);
-  if (!mapping) return tl::unexpected(mapping.error());
+  if (!mapping) return std::unexpected(mapping.error());
   return Page(std::move(fd), std::move(*mapping), false);
 }
 
 system::SystemResult<Page> Page::open_as_guardian(const std::string& path) {
   auto fd = system::open_shared_file(path, kSize);
-  if (!fd) return tl::unexpected(fd.error());
-  if (auto checked = require_private(*fd, path); !checked) return tl::unexpected(checked.error());
+  if (!fd) return std::unexpected(fd.error());
+  if (auto checked = require_private(*fd, path); !checked) return std::unexpected(checked.error());
   if (::flock(fd->get(), LOCK_EX | LOCK_NB) != 0) return system::failed("lock", path);
   return take_over(std::move(*fd));
 }
 
 system::SystemResult<Page> Page::take_over(system::Fd fd) {
   const auto expected = header_of_this_boot();
-  if (!expected) return tl::unexpected(expected.error());
+  if (!expected) return std::unexpected(expected.error());
   auto page = map(std::move(fd));
   if (!page) return page;
   Layout& layout = layout_of(page->mapping_);
@@ -142,9 +142,9 @@ system::SystemResult<Page> Page::take_over(system::Fd fd) {
 system::SystemResult<Page> Page::open(const std::string& path) {
   system::Fd fd(::open(path.c_str(), O_RDWR | O_CLOEXEC));
   if (!fd) return system::failed("open", path);
-  if (auto checked = require_private(fd, path); !checked) return tl::unexpected(checked.error());
+  if (auto checked = require_private(fd, path); !checked) return std::unexpected(checked.error());
   const auto expected = header_of_this_boot();
-  if (!expected) return tl::unexpected(expected.error());
+  if (!expected) return std::unexpected(expected.error());
   auto page = map(std::move(fd));
   if (!page) return page;
   if (layout_of(page->mapping_).header != *expected) {

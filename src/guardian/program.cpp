@@ -24,7 +24,7 @@ system::SystemResult<void> Program::start() {
                                     .new_session = true, .await_exec = false, .speaks_for_service = true});
   if (!child) {
     ended_with_ = kCannotStart;
-    return tl::unexpected(child.error());
+    return std::unexpected(child.error());
   }
   process_ = identify(child->pid).value_or(ProcessRef{.pid = child->pid});
   ++starts_;

@@ -3,9 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 #include <vector>
 
@@ -20,10 +20,10 @@ inline constexpr std::size_t kMaxRecordsSize = 8u << 20;  // far above the kerne
 
 // The records of a text that begins with `format`, in order; keys may repeat. The views point into `text`.
 // The error says what is wrong, for the operator.
-tl::expected<std::vector<Record>, std::string> parse_records(std::string_view text, std::string_view format);
+std::expected<std::vector<Record>, std::string> parse_records(std::string_view text, std::string_view format);
 
-inline tl::unexpected<std::string> complaint(std::string what) {
-  return tl::unexpected(std::move(what));
+inline std::unexpected<std::string> complaint(std::string what) {
+  return std::unexpected(std::move(what));
 }
 
 class RecordWriter {
@@ -40,6 +40,6 @@ class RecordWriter {
 };
 
 // The whole value as a decimal number within [least, most].
-tl::expected<std::int64_t, std::string> parse_number(const Record& record, std::int64_t least, std::int64_t most);
+std::expected<std::int64_t, std::string> parse_number(const Record& record, std::int64_t least, std::int64_t most);
 
 }  // namespace matriarch::guardian

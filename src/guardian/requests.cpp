@@ -15,9 +15,9 @@ namespace matriarch::guardian {
 namespace {
 
 // A memfd that came over the socket.
-tl::expected<Launch, std::string> read_launch(const system::Fd& fd) {
+std::expected<Launch, std::string> read_launch(const system::Fd& fd) {
   const auto text = system::read_file("/proc/self/fd/" + std::to_string(fd.get()), kMaxRecordsSize);
-  if (!text) return tl::unexpected(text.error().message());
+  if (!text) return std::unexpected(text.error().message());
   return parse_launch(*text);
 }
 

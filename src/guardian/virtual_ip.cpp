@@ -40,7 +40,7 @@ system::SystemResult<std::unique_ptr<VirtualIp>> VirtualIp::start(system::Interf
     return nullptr;
   };
   const auto thread = start_thread(run, ip.get());
-  if (!thread) return tl::unexpected(thread.error());
+  if (!thread) return std::unexpected(thread.error());
   ip->thread_ = *thread;
   return ip;
 }
@@ -62,7 +62,7 @@ void VirtualIp::run() {
   if (end_.load() <= Instant(system::boot_time())) report(address_.remove());  // the last guardian may have left it
   for (Instant due{}; !stopping_;) {
     const Instant end = end_, now(system::boot_time());
-    const bool holds = now<end, is_here = renewals_> 0;
+    const bool holds = now < end, is_here = renewals_ > 0;
     if (holds && (!is_here || now >= due)) {
       // Each time: the interface may have been made anew, and the kernel may be the one to remove the address.
       report(renew().and_then([this] { return address_.spare_other_addresses(); }));

@@ -64,15 +64,14 @@ bool is_plain_name(std::string_view name) {
 
 bool is_ip_address(const std::string& text) {
   in6_addr bytes{};
-  return text.find('\0') == std::string::npos &&
+  return !text.contains('\0') &&
          (::inet_pton(AF_INET, text.c_str(), &bytes) == 1 || ::inet_pton(AF_INET6, text.c_str(), &bytes) == 1);
 }
 
 bool is_host(const std::string& text) {
   if (is_ip_address(text)) return true;
   const bool is_number = text.find_first_not_of("0123456789.") == std::string::npos;
-  return is_plain_text(text, 253) && !is_number && text.front() != '.' && text.front() != '-' &&
-         text.find("..") == std::string::npos;
+  return is_plain_text(text, 253) && !is_number && text.front() != '.' && text.front() != '-' && !text.contains("..");
 }
 
 std::vector<std::string> own_addresses() {
@@ -151,7 +150,7 @@ bool is_this_host(const std::string& host) {
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> all(first, ::freeaddrinfo);
   const std::vector<std::string> own = own_addresses();
   for (const addrinfo* entry = first; entry != nullptr; entry = entry->ai_next) {
-    if (std::ranges::count(own, text_of(*entry->ai_addr)) > 0) return true;
+    if (std::ranges::contains(own, text_of(*entry->ai_addr))) return true;
   }
   return false;
 }

@@ -56,9 +56,9 @@ std::string decoy_directory(const DebianCluster& cluster) {
 Result<void> hide_data(const DebianCluster& cluster) {
   const std::string file = cluster.directory + "/postgresql.conf";
   const auto content = system::read_file(file, 1 << 20);
-  if (!content) return tl::unexpected(content.error().message());
+  if (!content) return std::unexpected(content.error().message());
   if (!content->ends_with(kIncludesDecoy) && !(std::ofstream(file, std::ios::app) << kIncludesDecoy << std::flush))
-    return tl::unexpected(file + " cannot be written");
+    return std::unexpected(file + " cannot be written");
   return prepare_data_directory(decoy_directory(cluster)).and_then([&] {
     return write_for_system(decoy_file(cluster), fmt::format("data_directory = '{}'\n", decoy_directory(cluster)));
   });
@@ -71,7 +71,7 @@ Result<void> show_data(const DebianCluster& cluster) {
   fs::remove(decoy_file(cluster), error);
   if (!error) fs::remove(decoy_directory(cluster), error);
   if (!error && content.ends_with(kIncludesDecoy)) fs::resize_file(file, content.size() - kIncludesDecoy.size(), error);
-  return error ? tl::unexpected(fmt::format("{}: {}", cluster.directory, error.message())) : Result<void>();
+  return error ? std::unexpected(fmt::format("{}: {}", cluster.directory, error.message())) : Result<void>();
 }
 
 // What initdb makes has lower numbers (FirstNormalObjectId in PostgreSQL's transam.h). The counter itself tells
@@ -163,7 +163,7 @@ Result<void> take_off_list(const std::string& data_dir, const std::string& versi
                                         static_cast<mode_t>(fs::status(file).permissions()));
       });
       if (error || !written)
-        return tl::unexpected(fmt::format(
+        return std::unexpected(fmt::format(
             "{} names this data, which a purge of PostgreSQL {} would delete: take data_directory out there ({})",
             file.string(), version, error ? error.message() : written.error().message()));
     }
@@ -193,7 +193,7 @@ std::optional<std::string> name_aside(const DebianCluster& cluster) {
   // A cluster in another place than the usual one was made on purpose.
   if (cluster.data_dir != fmt::format("/var/lib/postgresql/{}/{}", cluster.version, cluster.name)) return std::nullopt;
   // A disk or a link that somebody put there is meant for the data.
-  struct statx found {};
+  struct statx found{};
   if (::statx(AT_FDCWD, cluster.data_dir.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &found) != 0 ||
       !S_ISDIR(found.stx_mode) || (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
     return std::nullopt;
@@ -246,18 +246,18 @@ Result<void> keep_server_off(const DebianCluster& cluster) {
 Result<bool> give_server_back(const DebianCluster& cluster) {
   const auto content = system::read_file(start_file(cluster), 4096);
   if (!content || !content->starts_with(kTaken) || version_of_data(cluster.data_dir) != cluster.version) return false;
-  if (auto shown = show_data(cluster); !shown) return tl::unexpected(shown.error());
+  if (auto shown = show_data(cluster); !shown) return std::unexpected(shown.error());
   if (auto moved = move_file(system_settings(cluster) + ".before", system_settings(cluster)); !moved)
-    return tl::unexpected(moved.error());
-  if (auto removed = remove_standby_signal(cluster.data_dir); !removed) return tl::unexpected(removed.error());
+    return std::unexpected(moved.error());
+  if (auto removed = remove_standby_signal(cluster.data_dir); !removed) return std::unexpected(removed.error());
   if (auto unmarked = write_for_system(start_file(cluster), "auto\n"); !unmarked)
-    return tl::unexpected(unmarked.error());
+    return std::unexpected(unmarked.error());
   // Debian's generator reads start.conf only at a reload of systemd. Until then postgresql.service would not start this
   // cluster.
   if (auto reloaded = has_systemd() ? reload_units() : Result<void>(); !reloaded)
-    return tl::unexpected(reloaded.error());
+    return std::unexpected(reloaded.error());
   if (auto started = run({"pg_ctlcluster", cluster.version, cluster.name, "start"}); !started)
-    return tl::unexpected(started.error());
+    return std::unexpected(started.error());
   return true;
 }
 

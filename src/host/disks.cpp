@@ -52,13 +52,13 @@ std::optional<std::string> missing_data_disk(const std::string& data_dir) {
 }
 
 Result<void> check_data_directory(const std::string& path) {
-  if (const auto disk = missing_mount(path)) return tl::unexpected(*disk + " stands in /etc/fstab and is not mounted");
+  if (const auto disk = missing_mount(path)) return std::unexpected(*disk + " stands in /etc/fstab and is not mounted");
   std::error_code error;
   const fs::path above = nearest_existing(fs::path(path).parent_path());
-  if (!fs::is_directory(above, error)) return tl::unexpected(above.string() + " is no directory");
+  if (!fs::is_directory(above, error)) return std::unexpected(above.string() + " is no directory");
   // Only root can ask in another user's name.
   if (::geteuid() == 0 && !output_of(as_service_user({"test", "-x", above})))
-    return tl::unexpected(fmt::format("the user {} may not enter {}", kServiceUser, above.string()));
+    return std::unexpected(fmt::format("the user {} may not enter {}", kServiceUser, above.string()));
   return {};
 }
 
@@ -71,13 +71,13 @@ Result<void> prepare_data_directory(const std::string& path) {
     if (auto prepared = prepare_data_directory(above); !prepared) return prepared;
   }
   fs::create_directory(path, error);
-  if (error) return tl::unexpected(fmt::format("{}: {}", path, error.message()));
+  if (error) return std::unexpected(fmt::format("{}: {}", path, error.message()));
   return give_to_service(path);
 }
 
 std::optional<std::string> data_directory_is_unusable(const std::string& directory) {
   const std::string place = nearest_existing(fs::absolute(directory));
-  struct stat found {};
+  struct stat found{};
   if (::access(place.c_str(), W_OK | X_OK) != 0 || ::stat(place.c_str(), &found) != 0)
     return "postgresql.data_dir: " + with_errno(place);
   // Root may write anywhere, and the service never runs as root.
@@ -98,7 +98,7 @@ Result<std::chrono::duration<double, std::milli>> longest_fsync(const std::strin
   for (int i = 0; i < kWrites && steady_clock::now() < deadline; ++i) {
     const auto began = steady_clock::now();
     if (!file || ::pwrite(file.get(), page.data(), page.size(), 0) < 0 || ::fdatasync(file.get()) != 0)
-      return tl::unexpected("cannot write in " + with_errno(place));
+      return std::unexpected("cannot write in " + with_errno(place));
     longest = std::max(longest, steady_clock::now() - began);
   }
   return longest;

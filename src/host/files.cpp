@@ -14,7 +14,7 @@ namespace fs = std::filesystem;
 Result<void> write_for_system(const std::string& path, const std::string& content) {
   std::error_code shown_by_the_write;
   fs::create_directories(fs::path(path).parent_path(), shown_by_the_write);
-  return system::write_atomically(path, content, 0644).map_error(&system::SystemError::message);
+  return system::write_atomically(path, content, 0644).transform_error(&system::SystemError::message);
 }
 
 Result<void> write_for_service(const std::string& path, const std::string& content) {
@@ -22,23 +22,23 @@ Result<void> write_for_service(const std::string& path, const std::string& conte
   std::error_code error;
   if (!fs::exists(directory, error)) {
     if (const auto made = system::make_private_directory(directory); !made)
-      return tl::unexpected(made.error().message());
+      return std::unexpected(made.error().message());
     if (auto given = give_to_service(directory); !given) return given;
   }
   if (const auto written = system::write_atomically(path, content, 0600); !written)
-    return tl::unexpected(written.error().message());
+    return std::unexpected(written.error().message());
   return give_to_service(path);
 }
 
 Result<void> remove(const std::string& path) {
-  return system::remove_tree(path).map_error(&system::SystemError::message);
+  return system::remove_tree(path).transform_error(&system::SystemError::message);
 }
 
 Result<void> move_file(const std::string& from, const std::string& to) {
   std::error_code error;
   if (!fs::exists(from, error)) return {};
   fs::rename(from, to, error);
-  return error ? tl::unexpected(fmt::format("{}: {}", from, error.message())) : Result<void>();
+  return error ? std::unexpected(fmt::format("{}: {}", from, error.message())) : Result<void>();
 }
 
 std::vector<fs::path> sorted_entries(const fs::path& directory) {

@@ -45,14 +45,14 @@ Result<void> write_card(const std::string& run_directory, const model::Settings&
   const std::string& authority = settings.api_authority();
   if (!authority.empty()) {
     const auto content = system::read_file(authority, kLongestFile);
-    if (!content) return tl::unexpected(authority + ": " + content.error().message());
+    if (!content) return std::unexpected(authority + ": " + content.error().message());
     const std::string copy = run_directory + ".crt";
     if (auto written = system::write_atomically(copy, certificates_in(*content), kForEverybody); !written)
-      return tl::unexpected(written.error().message());
+      return std::unexpected(written.error().message());
     card["authority_file"] = copy;
   }
   const auto written = system::write_atomically(run_directory + ".json", model::write_json(card), kForEverybody);
-  return written ? Result<void>() : tl::unexpected(written.error().message());
+  return written ? Result<void>() : std::unexpected(written.error().message());
 }
 
 std::optional<NodeCard> find_card(const std::string& directory) {

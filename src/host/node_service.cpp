@@ -91,7 +91,7 @@ Result<void> set_virtual_ip_drop_in(const std::string& cluster, bool is_wanted) 
 
 Result<std::optional<bool>> runs_with_network_rights(const std::string& cluster) {
   const auto said = output_of({"systemctl", "show", "--value", "--property=MainPID", service_of(cluster)});
-  if (!said) return tl::unexpected(said.error());
+  if (!said) return std::unexpected(said.error());
   pid_t guardian = 0;
   std::istringstream(*said) >> guardian;
   const std::string status = system::read_file(fmt::format("/proc/{}/status", guardian), 64 << 10).value_or("");
@@ -105,7 +105,7 @@ Result<void> set_inherited_drop_in(const std::string& cluster, const std::string
   const std::string file = drop_in_of_node(cluster, kInheritedDropIn);
   return write_for_system(file, "").and_then([&]() -> Result<void> {
     const auto written = system::write_atomically(file, content, 0640);
-    return written ? give_to_group(file, kServiceUser) : tl::unexpected(written.error().message());
+    return written ? give_to_group(file, kServiceUser) : std::unexpected(written.error().message());
   });
 }
 

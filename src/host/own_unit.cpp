@@ -40,7 +40,7 @@ bool is_inherited(std::string_view key) {
                              "ReloadPropagatedFrom"};
   constexpr std::array kBeginningsOfOurs{"Restart", "Timeout", "StartLimit", "RuntimeDirectoryMode",
                                          "RuntimeDirectoryPreserve"};
-  return std::ranges::count(kOurs, key) == 0 &&
+  return !std::ranges::contains(kOurs, key) &&
          std::ranges::none_of(kBeginningsOfOurs, [&](const char* one) { return key.starts_with(one); });
 }
 
@@ -64,13 +64,13 @@ std::string with_instance_of(const std::string& unit, const std::string& line) {
 // A condition on what goes with Patroni would keep the new unit from starting.
 bool is_about_patroni(const PatroniUnit& unit, const std::string& line) {
   if (!line.starts_with("Condition") && !line.starts_with("Assert")) return false;
-  return line.find("/etc/patroni") != std::string::npos || line.find("bin/patroni") != std::string::npos ||
+  return line.contains("/etc/patroni") || line.contains("bin/patroni") ||
          (!unit.source.path.empty() && with_instance_of(unit.name, line).ends_with(unit.source.path));
 }
 
 // Other units may have put themselves before or after it, as one that mounts the data. Its own files do not show that.
 Result<std::string> order_among_units(const PatroniUnit& unit) {
-  return properties_of(unit.name, "After,Before").map([](const std::vector<UnitProperties>& shown) {
+  return properties_of(unit.name, "After,Before").transform([](const std::vector<UnitProperties>& shown) {
     std::string lines;
     for (const UnitProperties& properties : shown) {
       for (const auto& [property, names] : properties) {
@@ -118,13 +118,13 @@ std::string inherited_settings(const PatroniUnit& unit, std::string_view unit_fi
 Result<std::string> inherited_settings(const PatroniUnit& unit) {
   auto files = output_of({"systemctl", "cat", "--", unit.name});
   if (!files) return files;
-  return order_among_units(unit).map(
+  return order_among_units(unit).transform(
       [&](const std::string& order) { return inherited_settings(unit, *files) + order; });
 }
 
 Result<TiedUnits> units_tied_to(const PatroniUnit& unit) {
   auto shown = properties_of(unit.name, "RequiredBy,RequisiteOf,BoundBy,ConsistsOf");
-  if (!shown) return tl::unexpected(shown.error());
+  if (!shown) return std::unexpected(shown.error());
   TiedUnits tied;
   for (const auto& properties : *shown) {
     for (const auto& [property, names] : properties) {
@@ -142,7 +142,7 @@ Result<TiedUnits> units_tied_to(const PatroniUnit& unit) {
 Result<void> switch_to_own_unit(const PatroniUnit& unit, const model::Settings& node,
                                 const std::string& configuration) {
   const auto inherited = inherited_settings(unit);
-  if (!inherited) return tl::unexpected(inherited.error());
+  if (!inherited) return std::unexpected(inherited.error());
   const std::string service = service_of(node.scope), file = Files(node.scope).configuration;
   const auto started = set_inherited_drop_in(node.scope, *inherited)
                            .and_then([&] {
@@ -152,9 +152,7 @@ Result<void> switch_to_own_unit(const PatroniUnit& unit, const model::Settings& 
                            .and_then([&] { return fit_service(node.scope, node.postgresql.data_dir); })
                            .and_then([&] { return write_for_service(file, configuration); })
                            .and_then(reload_units)
-                           .and_then([&] {
-                             return systemctl({"start", "--", service});
-                           });
+                           .and_then([&] { return systemctl({"start", "--", service}); });
   if (started) return {};
   const auto undone = systemctl({"stop", "--", service}).and_then([&] {
     remove_drop_ins_of_node(node.scope);
@@ -162,7 +160,7 @@ Result<void> switch_to_own_unit(const PatroniUnit& unit, const model::Settings& 
       return systemctl({"start", "--", unit.name});
     });
   });
-  return tl::unexpected(
+  return std::unexpected(
       fmt::format("{} did not start ({}): see `journalctl -u {}`. {}", service, started.error(), service,
                   undone ? unit.name + " runs again" : "Nor does " + unit.name + ": " + undone.error()));
 }
@@ -175,9 +173,7 @@ Result<void> retire(const PatroniUnit& unit, const std::string& cluster) {
                   service_of(cluster), Files(cluster).configuration);
   const auto enabled = unit.is_enabled ? systemctl({"--quiet", "enable", "--", service_of(cluster)}) : Result<void>();
   return enabled.and_then([&] { return write_for_system(drop_in_of(unit.name, kRetiredDropIn), never); })
-      .and_then([&] {
-        return systemctl({"--quiet", "disable", "--", unit.name});
-      })
+      .and_then([&] { return systemctl({"--quiet", "disable", "--", unit.name}); })
       .and_then([&] { return remove(conflict_of(cluster)); })
       .and_then([&] { return remove_drop_in(unit); });
 }

@@ -24,7 +24,7 @@ bool has_server(const std::filesystem::path& bin_dir) {
 
 // "postgres (PostgreSQL) 15.6"
 Result<int> major_version_in(const std::string& bin_dir) {
-  return output_of({bin_dir + "/postgres", "--version"}).map([](const std::string& said) {
+  return output_of({bin_dir + "/postgres", "--version"}).transform([](const std::string& said) {
     return std::atoi(said.c_str() + std::min(said.find_first_of("0123456789"), said.size()));
   });
 }
@@ -91,7 +91,7 @@ Result<void> install(const Words& packages) {
   Words command{"dnf", "install", "-q", "-y"};
   if (has_apt()) command = {"env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "install", "-qq"};
   command.insert(command.end(), packages.begin(), packages.end());
-  return output_of(command).map([](const std::string&) {});
+  return output_of(command).transform([](const std::string&) {});
 }
 
 }  // namespace matriarch::host

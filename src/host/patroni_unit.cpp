@@ -157,7 +157,7 @@ std::set<std::string> migrated_units() {
 
 Result<std::vector<PatroniUnit>> patroni_units() {
   auto loaded = properties_of("*.service", "Id,MainPID");
-  if (!loaded) return tl::unexpected(loaded.error());
+  if (!loaded) return std::unexpected(loaded.error());
   std::set<std::string> names = migrated_units();
   for (auto& unit : *loaded) {
     const std::vector<std::string> arguments = arguments_of(unit["MainPID"]);
@@ -166,7 +166,7 @@ Result<std::vector<PatroniUnit>> patroni_units() {
   std::vector<PatroniUnit> units;
   for (const std::string& name : names) {
     auto shown = properties_of(name, "Id,MainPID,User,UnitFileState,ExecStart,ExecStop,ExecStopPost");
-    if (!shown) return tl::unexpected(shown.error());
+    if (!shown) return std::unexpected(shown.error());
     for (auto& properties : *shown) {
       PatroniUnit unit = patroni_unit_of(properties);
       if (unit.has_drop_in || bears_patronis_name(name) || is_defined_as_patroni(properties["ExecStart"]))

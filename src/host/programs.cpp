@@ -12,15 +12,15 @@ constexpr std::chrono::minutes kPatienceWithPrograms{20};  // a service that sto
 Result<std::string> run_to_end(system::Command command) {
   const std::string line = fmt::format("{}", fmt::join(command.argv, " "));
   auto result = system::run(std::move(command), kPatienceWithPrograms);
-  if (!result) return tl::unexpected(fmt::format("{}: {}", line, result.error().message()));
-  if (!result->success()) return tl::unexpected(fmt::format("{} {}", line, result->describe()));
+  if (!result) return std::unexpected(fmt::format("{}: {}", line, result.error().message()));
+  if (!result->success()) return std::unexpected(fmt::format("{} {}", line, result->describe()));
   return std::move(result->output);
 }
 
 }  // namespace
 
 Result<void> run(Words words) {
-  return run_to_end({.argv = std::move(words), .captures_output = false}).map([](const std::string&) {});
+  return run_to_end({.argv = std::move(words), .captures_output = false}).transform([](const std::string&) {});
 }
 
 Result<std::string> output_of(Words words) {

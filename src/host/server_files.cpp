@@ -15,8 +15,7 @@ std::string setting_in(const fs::path& file, const std::string& wanted) {
   std::string found;
   for (std::string line; std::getline(lines, line);) {
     line = line.substr(0, line.find('#'));
-    std::replace_if(
-        line.begin(), line.end(), [](char c) { return c == '=' || c == '\''; }, ' ');
+    std::replace_if(line.begin(), line.end(), [](char c) { return c == '=' || c == '\''; }, ' ');
     std::istringstream words(line);
     std::string name, value;
     if (words >> name >> value && name == wanted) found = value;
@@ -33,7 +32,7 @@ std::string version_of_data(const std::string& data_dir) {
 Result<void> remove_standby_signal(const std::string& data_dir) {
   std::error_code error;
   fs::remove(data_dir + "/standby.signal", error);
-  if (error) return tl::unexpected(fmt::format("{}/standby.signal: {}", data_dir, error.message()));
+  if (error) return std::unexpected(fmt::format("{}/standby.signal: {}", data_dir, error.message()));
   return {};
 }
 

@@ -69,9 +69,7 @@ Result<void> restore_unit(const std::string& unit, const std::string& data_dir) 
   return remove_standby_signal(data_dir)
       .and_then([&] { return remove(guard_of(unit)); })
       .and_then(reload_units)
-      .and_then([&] {
-        return systemctl({"start", unit});
-      });
+      .and_then([&] { return systemctl({"start", unit}); });
 }
 
 }  // namespace
@@ -79,7 +77,7 @@ Result<void> restore_unit(const std::string& unit, const std::string& data_dir) 
 Result<std::vector<ServerUnit>> server_units() {
   std::vector<ServerUnit> found;
   auto shown = properties_of("postgresql*.service", "Id,MainPID,UnitFileState,Environment,EnvironmentFiles,ExecStart");
-  if (!shown) return tl::unexpected(shown.error());
+  if (!shown) return std::unexpected(shown.error());
   for (auto& properties : *shown) {
     const bool would_start = properties["UnitFileState"] == "enabled" && !system::exists(guard_of(properties["Id"]));
     if (properties["MainPID"] == "0" && !would_start) continue;
@@ -99,13 +97,13 @@ Result<std::vector<std::string>> keep_units_off(const std::string& data_dir) {
           name.starts_with("postgresql") && name.ends_with(".service") && !name.ends_with("@.service");
       if (!is_server || system::exists(guard_of(name))) continue;
       auto shown = properties_of(name, "Id,Environment");
-      if (!shown) return tl::unexpected(shown.error());
+      if (!shown) return std::unexpected(shown.error());
       std::error_code error;
       if (!fs::equivalent(server_unit_of(shown->at(0)).data_dir, data_dir, error)) continue;
       const auto added = add_drop_in(
           name, fmt::format("# {} has the data of a node of Matriarch. Remove this file when it has not.\n{}", data_dir,
                             refusal_to_start(name)));
-      if (!added) return tl::unexpected(added.error());
+      if (!added) return std::unexpected(added.error());
       kept_off.push_back(name);
     }
   }
@@ -118,7 +116,7 @@ Result<void> take_server(const ServerUnit& unit) {
   });
   if (!stopped) return stopped;
   if (system::exists(unit.data_dir + "/postmaster.pid"))
-    return tl::unexpected(fmt::format("stopping {} has not shut down the server on {}", unit.name, unit.data_dir));
+    return std::unexpected(fmt::format("stopping {} has not shut down the server on {}", unit.name, unit.data_dir));
   for (const char* file : kServerFiles) {
     if (auto moved = move_file(unit.data_dir + file, unit.data_dir + file + ".before"); !moved) return moved;
   }
@@ -129,7 +127,7 @@ Result<std::string> give_back_to_unit(const std::string& data_dir) {
   for (const auto& directory : sorted_entries(kOwnUnits)) {
     std::string unit = directory.stem();
     if (system::read_file(guard_of(unit), 8192) == drop_in_text(unit, data_dir))
-      return restore_unit(unit, data_dir).map([&] { return unit; });
+      return restore_unit(unit, data_dir).transform([&] { return unit; });
   }
   return std::string();
 }

@@ -39,7 +39,7 @@ std::string own_unit() {
   std::istringstream lines(system::read_file("/proc/self/cgroup", 64U << 10U).value_or(""));
   std::string unit;
   for (std::string line; std::getline(lines, line);) {
-    if (line.find("/user.slice/") != std::string::npos) return {};
+    if (line.contains("/user.slice/")) return {};
     for (const auto& part : std::filesystem::path(line)) {
       if (part.extension() == ".service") unit = part;
     }
@@ -53,12 +53,12 @@ Result<std::optional<std::string>> why_not_started_at_boot(const std::string& un
   const auto asked = system::run({.argv = {"systemctl", "--root=/", "is-enabled", "--", unit},
                                   .environment = {"LC_ALL=C", "SYSTEMCTL_SKIP_SYSV=1"}},
                                  std::chrono::seconds(5));
-  if (!asked || asked->timed_out) return tl::unexpected("systemctl is-enabled: " + system::failure_of(asked));
+  if (!asked || asked->timed_out) return std::unexpected("systemctl is-enabled: " + system::failure_of(asked));
   const std::string state = asked->output.substr(0, asked->output.find('\n'));
   if (state == "disabled" || state.starts_with("masked")) return fmt::format("its unit {} is {}", unit, state);
-  if (state == "not-found" || asked->errors.find("No such file") != std::string::npos)
+  if (state == "not-found" || asked->errors.contains("No such file"))
     return fmt::format("the file of its unit {} is gone", unit);
-  if (state.empty()) return tl::unexpected("systemctl is-enabled: " + asked->describe());
+  if (state.empty()) return std::unexpected("systemctl is-enabled: " + asked->describe());
   return std::optional<std::string>();
 }
 
@@ -66,7 +66,7 @@ Result<std::vector<UnitProperties>> properties_of(const std::string& units, cons
   std::vector<UnitProperties> found(1);
   if (!has_systemd()) return std::vector<UnitProperties>();
   const auto shown = output_of({"systemctl", "show", "--all", "--property=" + names, "--", units});
-  if (!shown) return tl::unexpected(shown.error());
+  if (!shown) return std::unexpected(shown.error());
   // NAME=VALUE, and an empty line between two units.
   std::istringstream lines(*shown);
   for (std::string line; std::getline(lines, line);) {

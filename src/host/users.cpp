@@ -24,10 +24,10 @@ bool is_service_user(const std::string& user) {
 Result<void> give_to_service(const std::string& path) {
   const passwd* user = ::getpwnam(kServiceUser);
   if (user == nullptr)
-    return tl::unexpected(fmt::format("there is no user {}: install PostgreSQL's server package", kServiceUser));
+    return std::unexpected(fmt::format("there is no user {}: install PostgreSQL's server package", kServiceUser));
   if (::geteuid() == user->pw_uid) return {};
   if (::chown(path.c_str(), user->pw_uid, user->pw_gid) != 0)
-    return tl::unexpected(fmt::format("{}: {}", path, std::strerror(errno)));
+    return std::unexpected(fmt::format("{}: {}", path, std::strerror(errno)));
   return {};
 }
 
@@ -45,13 +45,13 @@ bool has_system_user(const char* name) {
 Result<void> add_system_user(const char* name) {
   return output_of({"useradd", "--system", "--user-group", "--no-create-home", "--home-dir", "/", "--shell",
                     "/usr/sbin/nologin", name})
-      .map([](const std::string&) {});
+      .transform([](const std::string&) {});
 }
 
 Result<void> give_to_group(const std::string& path, const char* name) {
   const group* readers = ::getgrnam(name);
   if (readers != nullptr && ::chown(path.c_str(), 0, readers->gr_gid) == 0) return {};
-  return tl::unexpected(fmt::format("{} cannot be given to the group {}", path, name));
+  return std::unexpected(fmt::format("{} cannot be given to the group {}", path, name));
 }
 
 }  // namespace matriarch::host

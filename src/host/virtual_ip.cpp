@@ -48,18 +48,18 @@ int prefix_around(const AddressBytes& wanted, const ifaddrs& entry) {
 Result<boost::json::object> place_virtual_ip(const std::string& wanted, const std::string& interface) {
   const std::size_t slash = wanted.find('/');
   const std::string host = wanted.substr(0, slash);
-  const bool is_v4 = host.find(':') == std::string::npos;
+  const bool is_v4 = !host.contains(':');
   AddressBytes bytes(is_v4 ? sizeof(in_addr) : sizeof(in6_addr));
   auto prefix = slash == std::string::npos ? std::nullopt : model::parse_integer(wanted.substr(slash + 1));
   const bool has_prefix = prefix && *prefix > 0 && *prefix <= 8 * std::ssize(bytes);
   if (::inet_pton(is_v4 ? AF_INET : AF_INET6, host.c_str(), bytes.data()) != 1 ||
       (slash != std::string::npos && !has_prefix))
-    return tl::unexpected(fmt::format("'{}' is no address as in 10.0.0.100 or 10.0.0.100/24", wanted));
+    return std::unexpected(fmt::format("'{}' is no address as in 10.0.0.100 or 10.0.0.100/24", wanted));
   if (!interface.empty() && ::if_nametoindex(interface.c_str()) == 0)
-    return tl::unexpected(fmt::format("this host has no interface {}; `ip link` lists them", interface));
+    return std::unexpected(fmt::format("this host has no interface {}; `ip link` lists them", interface));
 
   ifaddrs* first = nullptr;
-  if (::getifaddrs(&first) != 0) return tl::unexpected(std::string("the addresses of this host cannot be listed"));
+  if (::getifaddrs(&first) != 0) return std::unexpected(std::string("the addresses of this host cannot be listed"));
   const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> all(first, ::freeifaddrs);
   std::string found = interface;
   for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
@@ -69,7 +69,7 @@ Result<boost::json::object> place_virtual_ip(const std::string& wanted, const st
     prefix = prefix.value_or(bits);
   }
   if (found.empty() || !prefix) {
-    return tl::unexpected(
+    return std::unexpected(
         fmt::format("{} is no free address in a network of this host: a virtual IP moves only within one", host));
   }
   return boost::json::object{{"address", fmt::format("{}/{}", host, *prefix)}, {"interface", found}};
@@ -78,16 +78,16 @@ Result<boost::json::object> place_virtual_ip(const std::string& wanted, const st
 Result<void> require_unused(const boost::json::object& section) {
   constexpr std::chrono::milliseconds kTwoQuestions{1'200};
   const std::string address = model::text_at(section, "address"), host = address.substr(0, address.find('/'));
-  if (std::ranges::count(own_addresses(), host) > 0)
-    return tl::unexpected(host + " is an address of this host: take a free one");
+  if (std::ranges::contains(own_addresses(), host))
+    return std::unexpected(host + " is an address of this host: take a free one");
   const auto is_used =
       system::InterfaceAddress::parse(address, model::text_at(section, "interface")).and_then([&](const auto& one) {
         return one.is_answered(kTwoQuestions);
       });
   if (!is_used && is_used.error().code != EPERM)
-    return tl::unexpected(fmt::format("cannot ask whether {} is free: {}", host, is_used.error().message()));
+    return std::unexpected(fmt::format("cannot ask whether {} is free: {}", host, is_used.error().message()));
   if (is_used.value_or(false))
-    return tl::unexpected(fmt::format("another host answers at {}: take a free address", host));
+    return std::unexpected(fmt::format("another host answers at {}: take a free address", host));
   return {};
 }
 

@@ -332,7 +332,7 @@ class AgentProgram {
         journal_.event("reload_refused", {{"reason", "the file has a mistake, the old settings stay in force: see this node's log"}});
         rehearsal_->note_mistakes_in_file({"its file has a mistake, which its log names"});  // the line may hold a password
       }
-      if (!made) return tl::unexpected(made.error());
+      if (!made) return std::unexpected(made.error());
       for (const auto& adjustment : configuration_.take_new_adjustments()) journal_.log(Level::kWarning, adjustment);
       if (is_dynamic) to_cache_ = *made;
       if (is_dynamic) tell_of_change(before->dynamic.document, **made);

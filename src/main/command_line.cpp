@@ -16,7 +16,7 @@ constexpr std::array<std::string_view, 9> kLongOptions{"--validate-config", "--g
                                                        "--print", "--form-new-cluster", "--version", "--help"};
 
 // "--validate" -> "--validate-config"
-tl::expected<std::string, std::string> in_full(const std::string& word) {
+std::expected<std::string, std::string> in_full(const std::string& word) {
   const auto name = std::string_view(word).substr(0, word.find('='));
   if (!name.starts_with("--") || name.size() == 2) return word;
   std::vector<std::string_view> meant;
@@ -24,13 +24,13 @@ tl::expected<std::string, std::string> in_full(const std::string& word) {
     if (option == name) return word;
     if (option.starts_with(name)) meant.push_back(option);
   }
-  if (meant.size() > 1) return tl::unexpected(fmt::format("{} may mean {}", name, fmt::join(meant, " or ")));
+  if (meant.size() > 1) return std::unexpected(fmt::format("{} may mean {}", name, fmt::join(meant, " or ")));
   return meant.empty() ? word : std::string(meant.front()) + word.substr(name.size());
 }
 
 // What belongs to one mode is a mistake in another, not something to pass over.
-tl::expected<void, std::string> check_companions(const ServiceRequest& request) {
-  const auto only_with = [](std::string_view option, std::string_view mode) { return tl::unexpected(fmt::format("{} is for {}", option, mode)); };
+std::expected<void, std::string> check_companions(const ServiceRequest& request) {
+  const auto only_with = [](std::string_view option, std::string_view mode) { return std::unexpected(fmt::format("{} is for {}", option, mode)); };
   if (request.mode != Mode::kValidate && request.ignores_listen_port) return only_with("--ignore-listen-port", "--validate-config");
   if (request.mode != Mode::kValidate && request.prints) return only_with("--print", "--validate-config");
   if (request.mode != Mode::kGenerate && !request.dsn.empty()) return only_with("--dsn", "--generate-config");
@@ -38,8 +38,8 @@ tl::expected<void, std::string> check_companions(const ServiceRequest& request) 
   return {};
 }
 
-tl::expected<Mode, std::string> mode_of(bool validate, bool sample, bool generate) {
-  if (validate + sample + generate > 1) return tl::unexpected(std::string("--validate-config, --generate-sample-config and --generate-config exclude each other"));
+std::expected<Mode, std::string> mode_of(bool validate, bool sample, bool generate) {
+  if (validate + sample + generate > 1) return std::unexpected(std::string("--validate-config, --generate-sample-config and --generate-config exclude each other"));
   if (validate) return Mode::kValidate;
   if (sample) return Mode::kGenerateSample;
   return generate ? Mode::kGenerate : Mode::kRun;
@@ -47,10 +47,10 @@ tl::expected<Mode, std::string> mode_of(bool validate, bool sample, bool generat
 
 }  // namespace
 
-tl::expected<ServiceRequest, std::string> parse_service(std::vector<std::string> words) {
+std::expected<ServiceRequest, std::string> parse_service(std::vector<std::string> words) {
   for (auto& word : words) {
     auto full = in_full(word);
-    if (!full) return tl::unexpected(full.error());
+    if (!full) return std::unexpected(full.error());
     word = std::move(*full);
   }
   ServiceRequest request;
@@ -71,15 +71,15 @@ tl::expected<ServiceRequest, std::string> parse_service(std::vector<std::string>
   try {
     app.parse(words);
   } catch (const CLI::ExtrasError&) {
-    return tl::unexpected("unrecognized arguments: " + fmt::format("{}", fmt::join(app.remaining(), " ")));
+    return std::unexpected("unrecognized arguments: " + fmt::format("{}", fmt::join(app.remaining(), " ")));
   } catch (const CLI::ParseError& error) {
-    return tl::unexpected(std::string(error.what()));
+    return std::unexpected(std::string(error.what()));
   }
   const auto mode = mode_of(validate, sample, generate);
-  if (!mode) return tl::unexpected(mode.error());
+  if (!mode) return std::unexpected(mode.error());
   request.mode = help ? Mode::kHelp : version ? Mode::kVersion : *mode;
   if (request.mode == Mode::kHelp || request.mode == Mode::kVersion) return request;
-  if (auto sound = check_companions(request); !sound) return tl::unexpected(sound.error());
+  if (auto sound = check_companions(request); !sound) return std::unexpected(sound.error());
   return request;
 }
 

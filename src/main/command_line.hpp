@@ -1,8 +1,8 @@
 // The arguments of the service and its generators: Patroni's, and ours beside them. Operators' commands are ctl's.
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace matriarch::main {
@@ -18,6 +18,6 @@ struct ServiceRequest {
 };
 
 // Long options may be abbreviated as long as it is clear which is meant. The error is one line for the user.
-tl::expected<ServiceRequest, std::string> parse_service(std::vector<std::string> words);
+std::expected<ServiceRequest, std::string> parse_service(std::vector<std::string> words);
 
 }  // namespace matriarch::main

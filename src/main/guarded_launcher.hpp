@@ -15,7 +15,7 @@ class GuardedLauncher final : public postgres::PostmasterLauncher {
                             .environment = std::move(request.environment),
                             .working_directory = std::move(request.working_directory)};
     const auto started = co_await guardian_.launch(std::move(launch), request.log_fd);
-    if (!started) co_return tl::unexpected(started.error());
+    if (!started) co_return std::unexpected(started.error());
     co_return postgres::ProcessId{.pid = static_cast<pid_t>(started->pid), .start_ticks = started->start_ticks};
   }
   boost::asio::awaitable<model::Result<void, std::string>> adopt(postgres::ProcessId process) override {

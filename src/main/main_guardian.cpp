@@ -39,35 +39,35 @@ int fail(int code, const std::string& why) {
   return code;
 }
 
-tl::expected<int, std::string> parse_fd(std::string_view text) {
+std::expected<int, std::string> parse_fd(std::string_view text) {
   const auto number = guardian::parse_number({.key = "a descriptor", .value = text}, 0, 1 << 20);
-  if (!number) return tl::unexpected(number.error());
+  if (!number) return std::unexpected(number.error());
   return static_cast<int>(*number);
 }
 
-tl::expected<guardian::Job, std::string> read_job(int fd) {
+std::expected<guardian::Job, std::string> read_job(int fd) {
   const os::Fd owner(fd);
   const auto text = os::read_file("/proc/self/fd/" + std::to_string(fd), guardian::kMaxRecordsSize);
-  if (!text) return tl::unexpected("cannot read the job: " + text.error().message());
+  if (!text) return std::unexpected("cannot read the job: " + text.error().message());
   auto job = guardian::parse_job(*text);
-  if (!job) return tl::unexpected("the job is not understood: " + job.error());
+  if (!job) return std::unexpected("the job is not understood: " + job.error());
   return job;
 }
 
-tl::expected<guardian::ControlServer::Handed, std::string> parse_handed(std::string_view argument) {
+std::expected<guardian::ControlServer::Handed, std::string> parse_handed(std::string_view argument) {
   const bool wants_news = argument.ends_with('+');
   if (wants_news) argument.remove_suffix(1);
   const auto fd = parse_fd(argument);
-  if (!fd) return tl::unexpected(fd.error());
+  if (!fd) return std::unexpected(fd.error());
   if (::fcntl(*fd, F_SETFD, FD_CLOEXEC) != 0) return guardian::complaint("descriptor " + std::string(argument) + " is not open");
   return guardian::ControlServer::Handed{.fd = os::Fd(*fd), .wants_news = wants_news};
 }
 
-tl::expected<guardian::Inheritance, std::string> parse_inheritance(const std::vector<std::string_view>& arguments) {
+std::expected<guardian::Inheritance, std::string> parse_inheritance(const std::vector<std::string_view>& arguments) {
   std::vector<guardian::ControlServer::Handed> handed;
   for (const std::string_view argument : arguments) {
     auto one = parse_handed(argument);
-    if (!one) return tl::unexpected(one.error());
+    if (!one) return std::unexpected(one.error());
     handed.push_back(std::move(*one));
   }
   if (handed.size() < 2) return guardian::complaint("--inherit needs a page and a listener");

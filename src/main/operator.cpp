@@ -38,14 +38,14 @@ std::vector<bool> are_listening(const std::vector<model::HostPort>& addresses, m
   return net::take_connections(endpoints, time);
 }
 
-tl::expected<ctl::StatementAnswer, ctl::StatementFailure> run_statement(const std::map<std::string, std::string>& conninfo, const std::string& sql,
+std::expected<ctl::StatementAnswer, ctl::StatementFailure> run_statement(const std::map<std::string, std::string>& conninfo, const std::string& sql,
                                                                         std::optional<bool> in_recovery) {
   auto result = postgres::run_statement(conninfo, sql, in_recovery);
   if (!result) {
     using At = ctl::StatementFailure::At;
     const auto& error = result.error();
     const At at = error.connected ? At::kStatement : error.wrong_state ? At::kChoice : At::kConnection;
-    return tl::unexpected(ctl::StatementFailure{.at = at, .sqlstate = error.sqlstate, .what = error.what});
+    return std::unexpected(ctl::StatementFailure{.at = at, .sqlstate = error.sqlstate, .what = error.what});
   }
   ctl::StatementAnswer answer{.columns = {}, .rows = {}, .tag = result->tag};
   for (const auto& column : result->columns) answer.columns.push_back(column.name);

@@ -64,7 +64,7 @@ std::optional<std::string> why_no_tls(const model::Settings& settings) {
 // What would keep a new store or agent from going on where the old one ends.
 std::optional<std::string> why_no_successor(const model::Settings& settings, const std::string& run_directory) {
   const std::vector<std::string> places = node::run_directories(settings);
-  if (std::ranges::find(places, run_directory) == places.end())
+  if (!std::ranges::contains(places, run_directory))
     return "its name, scope or directories have changed since its start: undo that, or restart the service";
   if (auto why = node::server_runs_elsewhere(settings, run_directory)) return why;
   return node::missing_programs(settings);

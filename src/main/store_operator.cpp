@@ -26,7 +26,7 @@ constexpr std::chrono::milliseconds kPatience{30'000};
 constexpr std::chrono::milliseconds kPatienceToLook{5'000};
 
 // The store of this node: its socket, which needs no certificates, else its client port.
-tl::expected<admin::Target, std::string> find_store(const model::Settings& settings) {
+std::expected<admin::Target, std::string> find_store(const model::Settings& settings) {
   std::vector<admin::Target> targets;
   for (const auto& directory : run_directories(settings)) {
     const auto socket = store_socket(directory);
@@ -34,11 +34,11 @@ tl::expected<admin::Target, std::string> find_store(const model::Settings& setti
     if (std::filesystem::exists(socket, failed)) targets.push_back({.endpoint = net::UnixEndpoint{socket}, .patience = kPatience});
   }
   const auto client = store_client_settings(settings, "");
-  if (!client) return tl::unexpected(client.error());
+  if (!client) return std::unexpected(client.error());
   std::optional<consensus::server::ClientUser> user;
   if (!client->username.empty()) user = {.name = client->username, .password = client->password};
   for (const auto& endpoint : client->endpoints) targets.push_back({.endpoint = endpoint, .user = user, .patience = kPatience});
-  if (targets.empty()) return tl::unexpected(std::string("the store of this node has neither a socket nor a client port (embedded.client_listen): is its service running?"));
+  if (targets.empty()) return std::unexpected(std::string("the store of this node has neither a socket nor a client port (embedded.client_listen): is its service running?"));
   return admin::find_listening(targets);
 }
 
@@ -54,7 +54,7 @@ std::string why_ended(const model::Settings& settings) {
 template <typename T, typename Ask>
 StoreAnswer<T> with_store(const std::shared_ptr<const model::Settings>& settings, const Ask& ask) {
   const auto target = find_store(*settings);
-  if (!target) return tl::unexpected(target.error());
+  if (!target) return std::unexpected(target.error());
   return ask(*target);
 }
 
@@ -90,7 +90,7 @@ ctl::StoreOperations store_operations(const model::Settings& settings) {
   store.recover = [kept] { return admin::recover(member_settings(*kept)); };
   store.request_recovery = [](bool risks_two_primaries) -> StoreAnswer<void> {
     const std::string failure = operations::failure_of([&] { pod::request_recovery(risks_two_primaries); });
-    return failure.empty() ? StoreAnswer<void>() : tl::unexpected(failure);
+    return failure.empty() ? StoreAnswer<void>() : std::unexpected(failure);
   };
   return store;
 }

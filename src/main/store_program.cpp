@@ -81,7 +81,7 @@ int run(const Configuration& configuration, const std::string& run_directory, bo
   if (!is_witness) tell_of_shared_disk(embedded->data_dir, settings->postgresql.data_dir, journal);
   auto program = store_settings(*settings, *embedded, store_socket(run_directory));
   program.member.reread_secrets = [source = configuration.source()](consensus::raft::PeerSecurity& security) {
-    return setup::store_secrets(source).map([&](const setup::SecretPair& secrets) {
+    return setup::store_secrets(source).transform([&](const setup::SecretPair& secrets) {
       if (!secrets.first.empty()) security.secret = secrets.first;  // the section `raft` has it under another name
       security.second_secret = secrets.second;
     });

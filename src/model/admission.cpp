@@ -39,7 +39,7 @@ AdmissionRule admitting(const Network& network) {
 
 std::optional<Network> parse_network(const std::string& text) {
   const std::string address = text.substr(0, text.find('/'));
-  const bool is_six = address.find(':') != std::string::npos;
+  const bool is_six = address.contains(':');
   std::array<unsigned char, 16> bytes{};
   if (::inet_pton(is_six ? AF_INET6 : AF_INET, address.c_str(), bytes.data()) != 1 ||
       text.find_first_not_of("0123456789abcdefABCDEF.:/") != std::string::npos)
@@ -74,7 +74,7 @@ bool has_unknown_addresses(const HbaRule& rule) {
 }
 
 bool is_for_everybody(const HbaRule& rule) {
-  return std::ranges::count(rule.databases, kAllWord) > 0 && std::ranges::count(rule.users, kAllWord) > 0;
+  return std::ranges::contains(rule.databases, kAllWord) && std::ranges::contains(rule.users, kAllWord);
 }
 
 std::set<std::string> host_names_in(const std::vector<HbaRule>& rules) {

@@ -27,7 +27,7 @@ bool is_listed(const Guc& guc, std::string_view value) {
   // What PostgreSQL accepts without listing it.
   const auto is = [&](std::string_view word) { return equal_without_case(value, word); };
   if (guc.name == "wal_level") return is("archive") || is("hot_standby");
-  return (is("debug") || is("info")) && guc.values.find("debug2") != std::string_view::npos;
+  return (is("debug") || is("info")) && guc.values.contains("debug2");
 }
 
 // A bound as text in the setting's base unit.
@@ -59,7 +59,7 @@ std::optional<std::string> clamp(const Guc& guc, const std::string& value, doubl
 
 // The text to write. PostgreSQL allows blanks around numbers, but not around words: a server with "on " does not start.
 std::optional<std::string> check(const Guc& guc, const std::string& configured, std::vector<std::string>& complaints) {
-  const std::string value = guc.kind == GucKind::kString ? configured : std::string(without_outer_blanks(configured));
+  std::string value = guc.kind == GucKind::kString ? configured : std::string(without_outer_blanks(configured));
   const auto refuse = [&](std::string_view kind) {
     complaints.push_back(
         fmt::format("Removing {} parameter={} from the config due to the invalid value={}", kind, guc.name, value));
@@ -101,7 +101,7 @@ std::string range_of(const Guc& guc) {
 }
 
 std::optional<RefusedSetting> why_refused(const Guc& guc, const std::string& configured) {
-  const std::string value(without_outer_blanks(configured));
+  std::string value(without_outer_blanks(configured));
   switch (guc.kind) {
     case GucKind::kString:
       return std::nullopt;
@@ -156,7 +156,7 @@ CheckedSettings check_settings(const std::map<std::string, std::string>& setting
     }
     if (const Guc* guc = find_guc(name, version)) {
       if (auto text = check(*guc, value, result.complaints)) result.accepted.emplace(name, std::move(*text));
-    } else if (name.find('.') != std::string::npos || (known_by_server && known_by_server->contains(lower(name)))) {
+    } else if (name.contains('.') || (known_by_server && known_by_server->contains(lower(name)))) {
       result.accepted.emplace(name, value);
     } else if (known_by_server == nullptr) {
       result.unknown.insert(name);
@@ -187,10 +187,10 @@ CheckedSettings check_recovery_settings(const std::map<std::string, std::string>
 std::optional<RefusedSetting> why_refused(std::string_view name, const std::string& value) {
   if (!is_assignable_name(name))
     return RefusedSetting{.is_unknown = true, .wrong = "is no name of a setting", .right = {}};
-  if (value.find('\0') != std::string::npos)
+  if (value.contains('\0'))
     return RefusedSetting{.wrong = "has a character that no file of PostgreSQL can hold (U+0000)", .right = {}};
   std::optional<RefusedSetting> refused;
-  bool is_known = name.find('.') != std::string_view::npos || is_recovery_guc(name);
+  bool is_known = name.contains('.') || is_recovery_guc(name);
   for (const Guc& guc : known_gucs()) {
     if (!equal_without_case(guc.name, name)) continue;
     is_known = true;

@@ -38,7 +38,7 @@ bool has_harm(const boost::json::object& record, const Harm& harm) {
 }
 
 bool clear_harm(boost::json::object& record, const std::string& key) {
-  return key.find(':') != std::string::npos && record.stable_erase(key) > 0;
+  return key.contains(':') && record.stable_erase(key) > 0;
 }
 
 std::optional<ChangeOfPrimary> last_change_in(const boost::json::object& record) {

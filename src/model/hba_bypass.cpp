@@ -81,7 +81,7 @@ const HbaRule* deciding_line(const Lines& lines, const Attempt& attempt) {
   return found == lines.end() ? nullptr : *found;
 }
 
-std::set<std::string> names_among(const Lines& one, const Lines& other, HbaField HbaRule::*field) {
+std::set<std::string> names_among(const Lines& one, const Lines& other, HbaField HbaRule::* field) {
   std::set<std::string> names{"all"};
   for (const Lines* lines : {&one, &other}) {
     for (const HbaRule* rule : *lines) {

@@ -15,8 +15,7 @@ namespace {
 
 // `words` has a blank between two of them.
 bool is_one_of_words(std::string_view word, std::string_view words) {
-  return word.find(' ') == std::string_view::npos &&
-         fmt::format(" {} ", words).find(fmt::format(" {} ", word)) != std::string::npos;
+  return !word.contains(' ') && fmt::format(" {} ", words).contains(fmt::format(" {} ", word));
 }
 
 std::vector<HbaField> hba_fields(std::string_view line) {
@@ -65,7 +64,7 @@ std::string read_hba_address(HbaRule& rule, std::size_t& next) {
     const auto mask = address_bits(rule.fields[next++].front().text);
     if (!mask || mask->size() != bits->size())
       return fmt::format("the address needs a mask: {}/{}", text, bits->size() - 1);
-    if (mask->find("01") != std::string::npos) return {};  // no prefix: as little is known of it as of a name
+    if (mask->contains("01")) return {};  // no prefix: as little is known of it as of a name
     length = static_cast<std::size_t>(std::ranges::count(*mask, '1'));
   }
   rule.network = bits->substr(0, 1 + length);
@@ -174,7 +173,7 @@ HbaMatch match_user(const HbaWord& word, const HbaLogin& login) {
   if (!has_sign(word, '+')) return match_name(word, login.user);
   const std::string group = word.text.substr(1);
   if (group == login.user) return HbaMatch::kYes;
-  return login.groups ? surely(std::ranges::count(*login.groups, group) > 0) : HbaMatch::kMaybe;
+  return login.groups ? surely(std::ranges::contains(*login.groups, group)) : HbaMatch::kMaybe;
 }
 
 HbaMatch match_origin(const HbaRule& rule, const HbaLogin& login, bool with_tls) {
@@ -242,7 +241,7 @@ HbaVerdict judge_attempt(const std::vector<HbaRule>& rules, const HbaLogin& logi
 }
 
 bool has_all_words(const HbaField& wide, const HbaField& narrow) {
-  const auto has = [&](const HbaWord& word) { return std::ranges::find(wide, word) != wide.end(); };
+  const auto has = [&](const HbaWord& word) { return std::ranges::contains(wide, word); };
   return std::ranges::all_of(narrow, [&](const HbaWord& word) {
     return has(word) || (has({.text = "all"}) && !is_keyword(word, "replication") && !has_sign(word, '@'));
   });

@@ -11,7 +11,7 @@ namespace matriarch::model {
 
 // An IPv6 address in brackets; any other host as it is.
 inline std::string bracketed(const std::string& host) {
-  return host.find(':') == std::string::npos ? host : "[" + host + "]";
+  return !host.contains(':') ? host : "[" + host + "]";
 }
 
 // "10.0.0.1:5432", "[fd00::1]:5432"

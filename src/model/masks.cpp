@@ -33,7 +33,7 @@ bool hides_its_value(std::string_view written) {
   const std::string key = lower(std::string(written));
   if (key == "password_encryption") return false;
   return names_a_secret(key) || std::ranges::any_of(kEndings, [&](auto ending) { return key.ends_with(ending); }) ||
-         std::ranges::any_of(kParts, [&](auto part) { return key.find(part) != std::string::npos; });
+         std::ranges::any_of(kParts, [&](auto part) { return key.contains(part); });
 }
 
 // The keys below these are names of slots, members and routers, such as "api_token". Those who follow a cluster
@@ -63,7 +63,7 @@ json::value covered(json::value value, Cover cover) {
 
 // Stars are a mask only where a secret would be masked. Those of a log_line_prefix are none.
 bool is_mask(const std::string& text, Cover cover) {
-  if (text.find(kStars) == std::string::npos) return false;
+  if (!text.contains(kStars)) return false;
   if (text == kStars || cover == Cover::kWhole) return true;
   const std::string marked = boost::replace_all_copy(text, kStars, "\x01");
   return std::ranges::count(without_secrets(marked), '\x01') < std::ranges::count(marked, '\x01');
@@ -79,8 +79,8 @@ bool has_mask(const json::value& value, Cover cover) {
   return value.is_string() && is_mask(std::string(value.get_string()), cover);
 }
 
-tl::unexpected<std::string> stands_for_nothing(const std::string& path) {
-  return tl::unexpected(fmt::format(
+std::unexpected<std::string> stands_for_nothing(const std::string& path) {
+  return std::unexpected(fmt::format(
       "{} has the mask {}, and no stored value there looks like that: write the secret itself", path, kStars));
 }
 
@@ -101,7 +101,7 @@ Result<void> uncover_items(json::array& sent, const json::value& stored, Cover c
     if (real.empty()) return stands_for_nothing(path);
     const bool are_same = std::ranges::count(real, real.front()) == std::ssize(real);
     if (!are_same && real.size() != items.size()) {
-      return tl::unexpected(fmt::format(
+      return std::unexpected(fmt::format(
           "{} has items that differ only behind the mask {}: keep all of those, or write their secrets", path, kStars));
     }
     for (std::size_t i = 0; i < items.size(); ++i) *items[i] = real[are_same ? 0 : i];
@@ -159,7 +159,7 @@ boost::json::object member_with_masks(boost::json::object member) {
 
 Result<boost::json::object> with_real_values(boost::json::object sent, const boost::json::object& stored) {
   boost::json::value document = std::move(sent);
-  return masks::uncover(document, stored, masks::Cover::kByKey, "").map([&] { return document.get_object(); });
+  return masks::uncover(document, stored, masks::Cover::kByKey, "").transform([&] { return document.get_object(); });
 }
 
 }  // namespace matriarch::model

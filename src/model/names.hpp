@@ -4,16 +4,16 @@
 #include <compare>
 #include <cstdint>
 #include <fmt/format.h>
+#include <expected>
 #include <functional>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <utility>
 
 namespace matriarch::model {
 
 template <typename T, typename E = std::string>
-using Result = tl::expected<T, E>;
+using Result = std::expected<T, E>;
 
 // A member's name: exact bytes, compared exactly, except in synchronous replication where PostgreSQL compares
 // application_name without case.

@@ -22,7 +22,7 @@ enum class ApiRefusal {
 
 inline ApiRefusal refusal_in(std::string_view body) {
   const std::string text = lower(std::string(body));
-  const auto has = [&](std::string_view words) { return text.find(words) != std::string::npos; };
+  const auto has = [&](std::string_view words) { return text.contains(words); };
   if (has("server does not support this operation")) return ApiRefusal::kNoSuchEndpoint;
   if (has("status unknown")) return ApiRefusal::kOutcomeUnknown;
   if (text.ends_with("match with sync_standby")) return ApiRefusal::kNotSynchronous;

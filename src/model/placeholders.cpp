@@ -6,7 +6,7 @@
 namespace matriarch::model {
 
 bool is_placeholder(std::string_view text) {
-  return text.find("CHANGE-ME") != std::string_view::npos || text.find("#FIXME") != std::string_view::npos;
+  return text.contains("CHANGE-ME") || text.contains("#FIXME");
 }
 
 std::string keys_with_placeholders(const Settings& settings) {

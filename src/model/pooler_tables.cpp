@@ -37,7 +37,7 @@ bool says_paused(const ConsoleTable& answer) {
 }
 
 bool says_paused(const std::string& refusal) {
-  return refusal.find(kRefusalIfPaused) != std::string::npos;
+  return refusal.contains(kRefusalIfPaused);
 }
 
 std::vector<Pool> pools_in(const ConsoleTable& table) {

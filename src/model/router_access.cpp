@@ -26,7 +26,7 @@ bool is_only_for_replication(const HbaRule& rule) {
 }
 
 // A group stands for a user of its name, whom its lines match.
-std::set<std::string> names_in_field(const std::vector<HbaRule>& rules, HbaField HbaRule::*field) {
+std::set<std::string> names_in_field(const std::vector<HbaRule>& rules, HbaField HbaRule::* field) {
   const std::set<std::string_view> keywords{"all", "replication", "sameuser", "samerole", "samegroup"};
   std::set<std::string> names{kAnyOtherName};
   for (const HbaRule& rule : rules) {
@@ -89,7 +89,7 @@ std::string_view RouterAccess::danger() const {
 
 std::vector<std::string> RouterAccess::bypasses(const std::vector<HbaRule>& rules, bool has_plain_clients) const {
   auto found = hba_bypasses(router_, origin_, rules, member_users_, has_plain_clients);
-  std::erase_if(found, [&](const std::string& one) { return std::ranges::count(router_.bypasses, one) > 0; });
+  std::erase_if(found, [&](const std::string& one) { return std::ranges::contains(router_.bypasses, one); });
   return found;
 }
 
@@ -122,7 +122,7 @@ HbaVerdict RouterAccess::own_login(const std::vector<HbaRule>& rules) const {
 }
 
 std::string RouterAccess::line_for_own_login() const {
-  const bool is_six = source().find(':') != std::string::npos;
+  const bool is_six = source().contains(':');
   const bool is_four = source().find_first_not_of("0123456789.") == std::string::npos;
   return fmt::format("{} {} +{} {}{} scram-sha-256", origin_.may_use_tls ? "hostssl" : "host",
                      router_.is_first_edition() ? "all" : kPoolers, kPoolers, source(),

@@ -34,8 +34,7 @@ std::size_t secret_behind(std::string_view previous, std::string_view name, std:
   if (name == "sshpass" && rest.substr(gap).starts_with("-p")) return gap + 2 + leading_blanks(rest.substr(gap + 2));
   if (gap == 0) return std::string_view::npos;
   const bool is_option = name.starts_with('-') && !name.starts_with("--no-") && names_a_secret(name);
-  const bool is_login =
-      (name == "-u" || name == "--user") && up_to_blank(rest.substr(gap)).find(':') != std::string_view::npos;
+  const bool is_login = (name == "-u" || name == "--user") && up_to_blank(rest.substr(gap)).contains(':');
   const bool is_header = equal_without_case(previous, "authorization") && (name == "Bearer" || name == "Basic");
   return is_option || is_login || is_header ? gap : std::string_view::npos;
 }

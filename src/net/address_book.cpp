@@ -44,7 +44,7 @@ asio::awaitable<NetResult<AddressBook::Addresses>> AddressBook::look_up(tcp::res
   error_code code;
   const auto results = co_await resolver.async_resolve(host_, port_, tcp::resolver::numeric_service,
                                                        asio::redirect_error(asio::use_awaitable, code));
-  if (code) co_return tl::unexpected(net_error(NetFailure::kUnresolved, "resolve " + host_, code));
+  if (code) co_return std::unexpected(net_error(NetFailure::kUnresolved, "resolve " + host_, code));
   remember(addresses_of(results));
   co_return addresses_;
 }

@@ -22,7 +22,7 @@ NetResult<std::string> read_authority_file(const std::string& path) {
   constexpr std::size_t kLongestFile = 4U << 20U;
   auto text = system::read_file(path, kLongestFile);
   if (text) return std::move(*text);
-  return tl::unexpected(
+  return std::unexpected(
       NetError{.failure = NetFailure::kTls, .what = "CA file " + path + ": " + text.error().message()});
 }
 

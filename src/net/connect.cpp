@@ -107,7 +107,7 @@ asio::awaitable<NetResult<std::unique_ptr<Stream>>> Connector::connect_unix(Unix
   const std::string doing = "connect to " + to_string(Endpoint(endpoint));
   if (endpoint.path.size() >= sizeof(sockaddr_un::sun_path)) {
     const error_code too_long(ENAMETOOLONG, boost::system::system_category());
-    co_return tl::unexpected(net_error(NetFailure::kRefused, doing, too_long));
+    co_return std::unexpected(net_error(NetFailure::kRefused, doing, too_long));
   }
   auto stream = std::make_unique<Stream>(Stream::Socket(executor_));
   under_way_ = stream.get();
@@ -115,7 +115,7 @@ asio::awaitable<NetResult<std::unique_ptr<Stream>>> Connector::connect_unix(Unix
   const asio::generic::stream_protocol::endpoint address(asio::local::stream_protocol::endpoint(endpoint.path));
   co_await stream->socket().async_connect(address, asio::redirect_error(asio::use_awaitable, code));
   under_way_ = nullptr;
-  if (code) co_return tl::unexpected(net_error(NetFailure::kRefused, doing, code));
+  if (code) co_return std::unexpected(net_error(NetFailure::kRefused, doing, code));
   co_return stream;
 }
 
@@ -126,8 +126,8 @@ asio::awaitable<NetResult<std::unique_ptr<Stream>>> Connector::connect_tcp(TcpEn
   if (connected && on_contact) on_contact();
   if (connected && endpoint.tls) connected = co_await shake_hands(*stream, endpoint);
   under_way_ = nullptr;
-  if (aborted_) co_return tl::unexpected(NetError{.failure = NetFailure::kCancelled, .what = "connect: given up"});
-  if (!connected) co_return tl::unexpected(connected.error());
+  if (aborted_) co_return std::unexpected(NetError{.failure = NetFailure::kCancelled, .what = "connect: given up"});
+  if (!connected) co_return std::unexpected(connected.error());
   co_return stream;
 }
 
@@ -138,7 +138,7 @@ asio::awaitable<NetResult<void>> Connector::connect_somewhere(Stream::Socket& so
   if (connected || aborted_) co_return connected;
 
   const auto found = co_await book_->look_up(resolver_);
-  if (!found && known.empty()) co_return tl::unexpected(found.error());
+  if (!found && known.empty()) co_return std::unexpected(found.error());
   if (!found || *found == known) co_return connected;
   co_return co_await connect_any(socket, *found, deadline, found->size());
 }
@@ -148,7 +148,7 @@ asio::awaitable<NetResult<void>> Connector::connect_somewhere(Stream::Socket& so
 asio::awaitable<NetResult<void>> Connector::connect_any(Stream::Socket& socket, AddressBook::Addresses addresses,
                                                         Deadline deadline, std::size_t shares) {
   NetResult<void> connected =
-      tl::unexpected(NetError{.failure = NetFailure::kUnresolved, .what = "no address is known"});
+      std::unexpected(NetError{.failure = NetFailure::kUnresolved, .what = "no address is known"});
   for (const Address& address : addresses) {
     const auto share = (deadline - steady_clock::now()) / static_cast<long>(shares--);
     connected = co_await connect_one(socket, address, share);
@@ -173,10 +173,10 @@ asio::awaitable<NetResult<void>> Connector::connect_one(Stream::Socket& socket, 
   share_timer_.cancel();
   attempt->socket = nullptr;
   if (attempt->gave_up)
-    co_return tl::unexpected(NetError{.failure = NetFailure::kTimedOut, .what = doing + ": " + kTimedOutText});
-  if (code == asio::error::timed_out) co_return tl::unexpected(net_error(NetFailure::kTimedOut, doing, code));
-  if (code == asio::error::host_unreachable) co_return tl::unexpected(net_error(NetFailure::kUnreachable, doing, code));
-  if (code) co_return tl::unexpected(net_error(NetFailure::kRefused, doing, code));
+    co_return std::unexpected(NetError{.failure = NetFailure::kTimedOut, .what = doing + ": " + kTimedOutText});
+  if (code == asio::error::timed_out) co_return std::unexpected(net_error(NetFailure::kTimedOut, doing, code));
+  if (code == asio::error::host_unreachable) co_return std::unexpected(net_error(NetFailure::kUnreachable, doing, code));
+  if (code) co_return std::unexpected(net_error(NetFailure::kRefused, doing, code));
   tune(socket, limits_);
   co_return NetResult<void>();
 }
@@ -188,7 +188,7 @@ asio::awaitable<NetResult<void>> Connector::shake_hands(Stream& stream, TcpEndpo
   SSL* const handle = tls.native_handle();
   const bool ready = ask_for(handle, endpoint.host) && (!verifies_host(*context) || expect_identity(handle, endpoint.host));
   if (!ready) {
-    co_return tl::unexpected(NetError{.failure = NetFailure::kTls, .what = doing + ": " + take_openssl_error()});
+    co_return std::unexpected(NetError{.failure = NetFailure::kTls, .what = doing + ": " + take_openssl_error()});
   }
   error_code code;
   co_await tls.async_handshake(ssl::stream_base::client, asio::redirect_error(asio::use_awaitable, code));
@@ -196,7 +196,7 @@ asio::awaitable<NetResult<void>> Connector::shake_hands(Stream& stream, TcpEndpo
   auto error = net_error(doing, code);
   error.what += why_not_verified(handle);
   error.certificate = certificate_fault(handle);
-  co_return tl::unexpected(explained(std::move(error), endpoint.tls));
+  co_return std::unexpected(explained(std::move(error), endpoint.tls));
 }
 
 }  // namespace matriarch::net

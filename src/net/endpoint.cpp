@@ -3,7 +3,7 @@
 namespace matriarch::net {
 
 std::string to_string(const TcpEndpoint& endpoint) {
-  const bool is_ipv6 = endpoint.host.find(':') != std::string::npos;
+  const bool is_ipv6 = endpoint.host.contains(':');
   return (is_ipv6 ? "[" + endpoint.host + "]" : endpoint.host) + ":" + std::to_string(endpoint.port);
 }
 

@@ -3,10 +3,10 @@
 
 #include <chrono>
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace matriarch::net {
@@ -56,6 +56,6 @@ struct NetError {
 };
 
 template <typename T>
-using NetResult = tl::expected<T, NetError>;
+using NetResult = std::expected<T, NetError>;
 
 }  // namespace matriarch::net

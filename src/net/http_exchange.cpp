@@ -145,7 +145,7 @@ std::chrono::milliseconds Exchange::more_patience() const {
 
 void Exchange::abort(NetFailure failure, std::string what) {
   if (finished()) return;
-  finish(tl::unexpected(
+  finish(std::unexpected(
       NetError{.failure = failure,
                .what = request_.method + " " + request_.target + kBeforeServer + to_string(client_->endpoint) + ": " + what,
                .may_have_been_processed = sent_}));
@@ -181,7 +181,7 @@ asio::awaitable<void> Exchange::run() {
 
 asio::awaitable<NetResult<HttpResponse>> Exchange::work() {
   if (const auto reason = why_invalid(request_)) {
-    co_return tl::unexpected(NetError{.failure = NetFailure::kProtocol, .what = *reason});
+    co_return std::unexpected(NetError{.failure = NetFailure::kProtocol, .what = *reason});
   }
   stream_ = client_->take_idle();
   if (stream_ != nullptr) {
@@ -192,8 +192,8 @@ asio::awaitable<NetResult<HttpResponse>> Exchange::work() {
     sent_ = false;
   }
   auto connected = co_await connector_.connect(client_->endpoint, timer_.expiry());
-  if (!connected) co_return tl::unexpected(connected.error());
-  if (finished()) co_return tl::unexpected(NetError{.failure = NetFailure::kCancelled, .what = "cancelled"});
+  if (!connected) co_return std::unexpected(connected.error());
+  if (finished()) co_return std::unexpected(NetError{.failure = NetFailure::kCancelled, .what = "cancelled"});
   stream_ = std::move(*connected);
   bool untouched = false;
   co_return co_await converse(untouched);
@@ -212,7 +212,7 @@ asio::awaitable<NetResult<HttpResponse>> Exchange::converse(bool& untouched) {
       auto last_words = co_await read_answer();
       if (!last_words && last_words.error().failure == NetFailure::kTls) co_return last_words;
     }
-    co_return tl::unexpected(lost("send to", code));
+    co_return std::unexpected(lost("send to", code));
   }
   if (streaming_) co_return co_await read_stream();
   co_return co_await read_answer();
@@ -228,7 +228,7 @@ asio::awaitable<NetResult<HttpResponse>> Exchange::read_answer() {
     parser.skip(request_.method == "HEAD");
     error_code code;
     co_await http::async_read(*stream_, buffer, parser, asio::redirect_error(asio::use_awaitable, code));
-    if (code) co_return tl::unexpected(lost("read from", code));
+    if (code) co_return std::unexpected(lost("read from", code));
     if (is_interim(parser.get().result_int())) continue;
     reusable_ = parser.keep_alive() && buffer.size() == 0;
     HttpResponse response = head_of(parser.get());
@@ -247,7 +247,7 @@ asio::awaitable<NetResult<HttpResponse>> Exchange::read_stream() {
     answer->header_limit(kMaxAnswerHead);
     answer->body_limit(boost::none);
     co_await http::async_read_header(*stream_, buffer, *answer, asio::redirect_error(asio::use_awaitable, code));
-    if (code) co_return tl::unexpected(lost("read from", code));
+    if (code) co_return std::unexpected(lost("read from", code));
   } while (is_interim(answer->get().result_int()));
   auto& parser = *answer;
   HttpResponse response = head_of(parser.get());
@@ -265,13 +265,13 @@ asio::awaitable<NetResult<HttpResponse>> Exchange::read_stream() {
     parser.get().body().size = piece.size();
     parser.get().body().more = true;
     co_await http::async_read_some(*stream_, buffer, parser, asio::redirect_error(asio::use_awaitable, code));
-    if (code && code != http::error::need_buffer) co_return tl::unexpected(lost("read from", code));
+    if (code && code != http::error::need_buffer) co_return std::unexpected(lost("read from", code));
     if (finished()) break;
     const std::string_view got(piece.data(), piece.size() - parser.get().body().size);
     if (got.empty()) continue;
     if (!is_success) {
       if (response.body.size() + got.size() > client_->limits.max_body) {
-        co_return tl::unexpected(lost("read from", make_error_code(http::error::body_limit)));
+        co_return std::unexpected(lost("read from", make_error_code(http::error::body_limit)));
       }
       response.body.append(got);
     } else if (!streaming_->on_chunk(got)) {

@@ -90,11 +90,11 @@ class HttpServer::Impl : public std::enable_shared_from_this<Impl> {
     Entry entry{.finds_users = listen.finds_users};
     if (listen.tls) {
       auto tls = RenewedTls::open(*listen.tls);
-      if (!tls) return tl::unexpected(tls.error());
+      if (!tls) return std::unexpected(tls.error());
       entry.tls = std::move(*tls);
     }
     auto bound = bind_tcp(executor_, listen.address, listen.port, std::move(inherited));
-    if (!bound) return tl::unexpected(bound.error());
+    if (!bound) return std::unexpected(bound.error());
     if (port_ == 0) port_ = bound->front().local_endpoint().port();
     tls_.push_back(entry.tls);
     for (tcp::acceptor& acceptor : *bound) {
@@ -106,7 +106,7 @@ class HttpServer::Impl : public std::enable_shared_from_this<Impl> {
 
   NetResult<void> listen(const ListenUnix& listen) {
     auto bound = bind_unix(executor_, listen);
-    if (!bound) return tl::unexpected(bound.error());
+    if (!bound) return std::unexpected(bound.error());
     files_.emplace_back(listen.path);
     unix_.push_back(std::make_shared<stream_protocol::acceptor>(std::move(*bound)));
     accept(unix_.back(), Entry());

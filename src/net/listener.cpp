@@ -24,8 +24,8 @@ std::string readable(const std::string& address, std::uint16_t port) {
   return (is_ipv6 ? "[" + address + "]" : address.empty() ? "*" : address) + ":" + std::to_string(port);
 }
 
-tl::unexpected<NetError> cannot_listen(const std::string& where, const std::string& why) {
-  return tl::unexpected(NetError{.failure = NetFailure::kRefused, .what = "cannot listen on " + where + ": " + why});
+std::unexpected<NetError> cannot_listen(const std::string& where, const std::string& why) {
+  return std::unexpected(NetError{.failure = NetFailure::kRefused, .what = "cannot listen on " + where + ": " + why});
 }
 
 error_code system_error(int code) {

@@ -30,7 +30,7 @@ struct Stamp {
 std::vector<Stamp> stamps_of(const std::vector<std::string>& files) {
   std::vector<Stamp> stamps;
   for (const auto& file : files) {
-    struct stat info {};
+    struct stat info{};
     if (!file.empty() && ::stat(file.c_str(), &info) == 0)
       stamps.push_back({.file = info.st_ino, .size = info.st_size, .changed = info.st_mtim});
     else
@@ -52,7 +52,7 @@ struct RenewedTls::State {
   NetResult<void> read() {
     const auto seen = stamps_of(files);  // first: a change in the middle is found at the next look
     auto made = make();
-    if (!made) return tl::unexpected(made.error());
+    if (!made) return std::unexpected(made.error());
     current.store(std::move(*made));
     stamps = seen;
     if (const auto validity = files.front().empty() ? std::nullopt : validity_of(files.front())) ends = validity->ends;
@@ -72,7 +72,7 @@ NetResult<RenewedTls> RenewedTls::follow(const Settings& settings, NetResult<Tls
   tls.state_ = std::make_shared<State>();
   tls.state_->files = {settings.certfile, settings.keyfile, settings.cafile};
   tls.state_->make = [settings, make] { return make(settings); };
-  if (auto read = tls.state_->read(); !read) return tl::unexpected(read.error());
+  if (auto read = tls.state_->read(); !read) return std::unexpected(read.error());
   return tls;
 }
 
@@ -134,7 +134,7 @@ std::optional<Validity> validity_of(const std::string& path) {
 }
 
 NetError explained(NetError error, const RenewedTls& ours) {
-  const auto is_alert = [&](const std::string& name) { return error.what.find("alert " + name) != std::string::npos; };
+  const auto is_alert = [&](const std::string& name) { return error.what.contains("alert " + name); };
   // TLS 1.3 has an alert of its own for it; Go and Java, and TLS 1.2, use the others.
   const bool is_wanted =
       is_alert("certificate required") || is_alert("bad certificate") || is_alert("handshake failure");

@@ -15,8 +15,8 @@ namespace asio = boost::asio;
 namespace ssl = boost::asio::ssl;
 namespace {
 
-tl::unexpected<NetError> tls_failure(std::string what) {
-  return tl::unexpected(NetError{.failure = NetFailure::kTls, .what = std::move(what)});
+std::unexpected<NetError> tls_failure(std::string what) {
+  return std::unexpected(NetError{.failure = NetFailure::kTls, .what = std::move(what)});
 }
 
 // "certificate file /etc/x.pem: No such file or directory": OpenSSL's own words for this are of little help.
@@ -62,7 +62,7 @@ NetResult<void> use_key_pair(ssl::context& context, const KeyPair& pair) {
 NetResult<void> trust(ssl::context& context, const std::string& cafile, Trusted which) {
   if (auto readable = check_readable("CA file", cafile); !readable) return readable;
   const auto text = which == Trusted::kAll ? std::string() : read_authority_file(cafile);
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   boost::system::error_code code;
   if (which == Trusted::kFirst || text->find(kRetiredFollow) != std::string::npos) {
     // A new authority may stand there with the signature of its predecessor, and must count without that one.
@@ -129,9 +129,9 @@ NetResult<TlsContext> make_server_context(const TlsServerSettings& settings) {
   set_resumption(context->native_handle(), settings.verify_client == VerifyClient::kNone);
   if (settings.certfile.empty()) return tls_failure("TLS needs a certfile");
   const KeyPair pair{settings.certfile, settings.keyfile, settings.keyfile_password};
-  if (auto used = use_key_pair(*context, pair); !used) return tl::unexpected(used.error());
+  if (auto used = use_key_pair(*context, pair); !used) return std::unexpected(used.error());
   if (!settings.cafile.empty()) {
-    if (auto trusted = trust(*context, settings.cafile, settings.trusted); !trusted) return tl::unexpected(trusted.error());
+    if (auto trusted = trust(*context, settings.cafile, settings.trusted); !trusted) return std::unexpected(trusted.error());
   }
   if (!settings.ciphers.empty() && ::SSL_CTX_set_cipher_list(context->native_handle(), settings.ciphers.c_str()) != 1) {
     return tls_failure("ciphers '" + settings.ciphers + "': " + take_openssl_error());
@@ -150,7 +150,7 @@ NetResult<TlsContext> make_client_context(const TlsClientSettings& settings) {
   if (!settings.authority_sha256.empty()) {
     trust_only(*context, settings.authority_sha256);
   } else if (!settings.cafile.empty()) {
-    if (auto trusted = trust(*context, settings.cafile, settings.trusted); !trusted) return tl::unexpected(trusted.error());
+    if (auto trusted = trust(*context, settings.cafile, settings.trusted); !trusted) return std::unexpected(trusted.error());
   } else if (settings.verify) {
     boost::system::error_code code;
     context->set_default_verify_paths(code);
@@ -158,7 +158,7 @@ NetResult<TlsContext> make_client_context(const TlsClientSettings& settings) {
   }
   if (!settings.certfile.empty()) {
     const KeyPair pair{settings.certfile, settings.keyfile, settings.keyfile_password};
-    if (auto used = use_key_pair(*context, pair); !used) return tl::unexpected(used.error());
+    if (auto used = use_key_pair(*context, pair); !used) return std::unexpected(used.error());
   } else if (!settings.keyfile.empty()) {
     return tls_failure("key file " + settings.keyfile + " is given without a certificate file");
   }

@@ -61,8 +61,8 @@ void HttpPeers::apply_settings(std::shared_ptr<const model::Settings> settings) 
 
 model::Result<HttpPeers::Target, std::string> HttpPeers::take_apart(const std::string& api_url, const std::string& path) const {
   const auto url = net::parse_http_url(api_url, 8008);
-  if (!url) return tl::unexpected("'" + api_url + "' is not an HTTP URL");
-  if (url->is_tls && !tls_) return tl::unexpected(std::string("TLS is not usable"));
+  if (!url) return std::unexpected("'" + api_url + "' is not an HTTP URL");
+  if (url->is_tls && !tls_) return std::unexpected(std::string("TLS is not usable"));
   net::TcpEndpoint endpoint{.host = url->host, .port = url->port, .tls = url->is_tls ? tls_ : net::RenewedTls()};
   return Target{.endpoint = endpoint, .path = path.empty() ? url->target : path};
 }
@@ -70,7 +70,7 @@ model::Result<HttpPeers::Target, std::string> HttpPeers::take_apart(const std::s
 asio::awaitable<net::NetResult<net::HttpResponse>> HttpPeers::ask(std::string api_url, std::string path, net::HttpRequest request, model::Milliseconds timeout,
                                                                         std::function<void()> on_contact) {
   auto target = take_apart(api_url, path);
-  if (!target) co_return tl::unexpected(net::NetError{.failure = net::NetFailure::kProtocol, .what = target.error()});
+  if (!target) co_return std::unexpected(net::NetError{.failure = net::NetFailure::kProtocol, .what = target.error()});
   const auto& tcp = std::get<net::TcpEndpoint>(target->endpoint);
   const std::string key = fmt::format("{}{}:{}", tcp.tls ? "s:" : "", tcp.host, tcp.port);
   if (clients_.size() > kMaxClients) clients_.clear();

@@ -52,7 +52,7 @@ bool follow_certificates(Pod& pod) {
   const std::array written{write_own(kAuthorityFile, authority.certificate),
                            write_own(kAuthorityKeyFile, authority.key), write_own(kApiPairFile, own),
                            write_own(kServerPairFile, of_server)};
-  return std::ranges::count(written, true) > 0;
+  return std::ranges::contains(written, true);
 }
 
 std::string authority_for_clients(Pod& pod) {

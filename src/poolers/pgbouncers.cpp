@@ -61,9 +61,9 @@ struct PgBouncers::Console {
     if (!connection) {
       Conninfo to = console_conninfo(settings->pgbouncer, address);
       auto opened = co_await Connection::open(std::move(to), deadline);
-      if (!opened && opened.error().what.find("not allowed") != std::string::npos)
+      if (!opened && opened.error().what.contains("not allowed"))
         opened.error().what += fmt::format(" (is {} among its admin_users?)", settings->pgbouncer.username);
-      if (!opened) co_return tl::unexpected(opened.error());
+      if (!opened) co_return std::unexpected(opened.error());
       connection = std::move(*opened);
     }
     auto rows = co_await connection->query(std::move(command), deadline);
@@ -161,15 +161,15 @@ asio::awaitable<void> PgBouncers::resume_what_was_left(Console console, std::uin
   for (std::string complaint;;) {
     console.settings = board_.latest()->seen.settings;
     const auto& poolers = console.settings->pgbouncer;
-    if (tenure != tenure_ || std::ranges::find(poolers.hosts, console.address) == poolers.hosts.end()) co_return;
+    if (tenure != tenure_ || !std::ranges::contains(poolers.hosts, console.address)) co_return;
     const bool is_due = has_passed(patience);
     std::string command = is_due ? "RESUME" : model::kAskWhetherPaused;
     const auto said = co_await console.ask(std::move(command), deadline_in(kConsolePatience));
     if (said) co_return journal_.log(ports::Level::kWarning, console.name() + " was left paused: resumed");
     const std::string& refusal = said.error().what;
-    if (refusal.find(is_due ? "not paused" : model::kRefusalIfNot) != std::string::npos) co_return;
+    if (refusal.contains(is_due ? "not paused" : model::kRefusalIfNot)) co_return;
     if (is_due && std::exchange(complaint, refusal) != complaint) report_pooler(journal_, console.name(), complaint);
-    const bool is_paused = refusal.find(model::kRefusalIfPaused) != std::string::npos;
+    const bool is_paused = refusal.contains(model::kRefusalIfPaused);
     const model::Milliseconds rest = is_paused ? kBetweenLooksAtPause : poolers.resume_timeout;
     co_await sleep_for(rest);
   }

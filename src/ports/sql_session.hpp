@@ -3,11 +3,11 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <chrono>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace matriarch::ports {
@@ -15,7 +15,7 @@ namespace matriarch::ports {
 // It connects when it has to, and blocks nothing. One question at a time.
 class SqlSession {
  public:
-  using Answer = tl::expected<std::vector<std::map<std::string, std::string>>, std::string>;  // rows, by column
+  using Answer = std::expected<std::vector<std::map<std::string, std::string>>, std::string>;  // rows, by column
   virtual ~SqlSession() = default;
   virtual boost::asio::awaitable<Answer> ask(std::string sql, std::chrono::milliseconds limit) = 0;
 };

@@ -80,7 +80,7 @@ asio::awaitable<Result> guarded(Shared site, asio::awaitable<Result> operation) 
   } catch (const boost::system::system_error& error) {
     settle_after_cancellation(*site);
     if (error.code() == asio::error::operation_aborted) throw;
-    co_return tl::unexpected(ports::PostgresError{.what = error.what()});
+    co_return std::unexpected(ports::PostgresError{.what = error.what()});
   }
 }
 
@@ -100,7 +100,7 @@ asio::awaitable<Outcome> restart_server(Shared site, std::optional<model::Millis
   const auto stopped = co_await stop_server(site, std::move(stop));
   if (!stopped) {
     site->set_state(model::PostgresState::kRestartFailed);
-    co_return tl::unexpected(stopped.error());
+    co_return std::unexpected(stopped.error());
   }
   StartRequest start{.role = role, .upstream = upstream, .timeout = timeout, .callback = "on_restart"};
   auto outcome = co_await start_server(site, std::move(start));
@@ -138,8 +138,8 @@ asio::awaitable<Outcome> set_aside(Shared site, std::string suffix) {
   co_return Outcome();
 }
 
-tl::unexpected<ports::PostgresError> not_gone(const Site& site, const std::optional<ProcessId>& postmaster, std::string why) {
-  return tl::unexpected(ports::PostgresError{.what = std::move(why), .is_dying = is_dying(postmaster.value_or(ProcessId{}), site.directory.real_path)});
+std::unexpected<ports::PostgresError> not_gone(const Site& site, const std::optional<ProcessId>& postmaster, std::string why) {
+  return std::unexpected(ports::PostgresError{.what = std::move(why), .is_dying = is_dying(postmaster.value_or(ProcessId{}), site.directory.real_path)});
 }
 
 asio::awaitable<Outcome> fence_server(Shared site, std::string reason, model::Milliseconds limit) {
@@ -157,7 +157,7 @@ asio::awaitable<Outcome> fence_server(Shared site, std::string reason, model::Mi
   site->warn(fmt::format("PostgreSQL was killed: {}", reason));
   const model::Milliseconds patience = killed ? left_until(deadline) : model::Milliseconds(0);
   const auto reaped = co_await site->launcher.fence(*process, std::max(patience, model::Milliseconds(10)));
-  if (killed && !reaped) killed = tl::unexpected(reaped.error());
+  if (killed && !reaped) killed = std::unexpected(reaped.error());
   if (killed) co_await await_end(*site, deadline_in(model::Milliseconds(100)));
   if (!killed) co_return not_gone(*site, process, killed.error());
   co_return Outcome();

@@ -43,7 +43,7 @@ asio::awaitable<model::Result<CommandResult, std::string>> run_tool(Site& site, 
   Command request{.argv = {site.program(name)}, .environment = std::move(environment)};
   request.argv.insert(request.argv.end(), std::make_move_iterator(arguments.begin()), std::make_move_iterator(arguments.end()));
   auto outcome = co_await run_child(site.files, std::move(request), deadline);
-  if (!outcome) co_return tl::unexpected(fmt::format("could not run {}: {}", site.program(name), outcome.error()));
+  if (!outcome) co_return std::unexpected(fmt::format("could not run {}: {}", site.program(name), outcome.error()));
   co_return outcome;
 }
 

@@ -37,14 +37,14 @@ namespace matriarch::postgres {
 
 using Outcome = ports::PostgresResult<void>;
 
-inline tl::unexpected<ports::PostgresError> failure(std::string what) {
-  return tl::unexpected(ports::PostgresError{.what = std::move(what)});
+inline std::unexpected<ports::PostgresError> failure(std::string what) {
+  return std::unexpected(ports::PostgresError{.what = std::move(what)});
 }
 inline Outcome outcome_of(const FileResult& result) {
   return result ? Outcome() : failure(result.error());
 }
-inline tl::unexpected<ports::PostgresError> impossible(std::string what) {
-  return tl::unexpected(ports::PostgresError{.what = std::move(what), .impossible = true});
+inline std::unexpected<ports::PostgresError> impossible(std::string what) {
+  return std::unexpected(ports::PostgresError{.what = std::move(what), .impossible = true});
 }
 
 // The process that is our server now: `postmaster` follows it.

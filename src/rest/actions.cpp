@@ -60,7 +60,7 @@ bool runs_as_primary(const Reading& reading) {
 
 Checked<boost::json::object> without_masks(boost::json::object sent, const model::Cluster* cluster) {
   auto real = model::with_real_values(std::move(sent), cluster ? cluster->configuration() : boost::json::object());
-  if (!real) return tl::unexpected(cluster ? page(400, real.error()) : no_store());
+  if (!real) return std::unexpected(cluster ? page(400, real.error()) : no_store());
   return std::move(*real);
 }
 

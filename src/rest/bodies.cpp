@@ -15,7 +15,7 @@ namespace matriarch::rest {
 namespace {
 
 namespace json = boost::json;
-using tl::unexpected;
+using std::unexpected;
 
 bool announces_body(const net::HttpRequest& request) {
   return net::find_header(request.headers, "Content-Length") || net::find_header(request.headers, "Transfer-Encoding");

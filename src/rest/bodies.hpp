@@ -2,10 +2,10 @@
 #pragma once
 
 #include <boost/json.hpp>
+#include <expected>
 #include <map>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "model/restart.hpp"
 #include "model/names.hpp"
@@ -16,7 +16,7 @@
 namespace matriarch::rest {
 
 template <typename T>
-using Checked = tl::expected<T, Answer>;
+using Checked = std::expected<T, Answer>;
 
 // The body as a JSON object: 411 when there can be none, 400 when it is empty, not JSON, nested too deeply or not an object.
 Checked<boost::json::object> required_object(const net::HttpRequest& request);

@@ -73,10 +73,10 @@ Checked<std::vector<std::string>> command_words(const json::object& body, const 
   const std::string name = model::text_at(body, "command"), member = model::text_at(body, "member");
   const auto* command = std::ranges::find(kCommands, name, &Command::name);
   if (command == std::end(kCommands))
-    return tl::unexpected(text(400, fmt::format("'{}' is no command of the dashboard", name)));
+    return std::unexpected(text(400, fmt::format("'{}' is no command of the dashboard", name)));
   std::vector<std::string> words{name, scope};
   if (command->is_for_a_member) {
-    if (!is_member(cluster, member)) return tl::unexpected(text(404, fmt::format("there is no member '{}'", member)));
+    if (!is_member(cluster, member)) return std::unexpected(text(404, fmt::format("there is no member '{}'", member)));
     words.push_back(member);
   }
   if (name == "maintenance") words.emplace_back(model::flag_at(body, "on") ? "on" : "off");

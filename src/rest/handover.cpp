@@ -6,7 +6,7 @@
 namespace matriarch::rest {
 namespace {
 
-using tl::unexpected;
+using std::unexpected;
 
 // With quorum commit any member may have every commit; with synchronous_mode only those in /sync are sure to.
 bool only_sync_standbys(const model::DynamicSettings& dynamic) {
@@ -63,7 +63,7 @@ Answer failed(const HandoverOrder& order, const std::vector<model::RecordedEvent
 
 }  // namespace
 
-tl::expected<std::vector<ports::PeerAddress>, Answer> candidates_to_ask(const HandoverOrder& order, const model::Cluster& cluster,
+std::expected<std::vector<ports::PeerAddress>, Answer> candidates_to_ask(const HandoverOrder& order, const model::Cluster& cluster,
                                                                         const model::DynamicSettings& dynamic) {
   if (auto refused = refuse_by_store(order, cluster, dynamic)) return unexpected(*refused);
   const auto members = members_that_fit(order, cluster, dynamic);

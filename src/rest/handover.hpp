@@ -16,7 +16,7 @@
 namespace matriarch::rest {
 
 // What stands against it in the store; else the members of whom at least one must answer as a good candidate.
-tl::expected<std::vector<ports::PeerAddress>, Answer> candidates_to_ask(const HandoverOrder& order, const model::Cluster& cluster,
+std::expected<std::vector<ports::PeerAddress>, Answer> candidates_to_ask(const HandoverOrder& order, const model::Cluster& cluster,
                                                                         const model::DynamicSettings& dynamic);
 // The refusal when nobody who was asked is fit.
 std::optional<Answer> refuse_without_candidate(const HandoverOrder& order, const std::map<model::MemberName, model::PeerStatus>& answers);

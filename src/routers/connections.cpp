@@ -26,13 +26,13 @@ model::Result<std::string> run_ss(const Words& words) {
 model::Result<void> kill_sockets(const std::string& address, Words filter) {
   // Without the capability ss complains, and exits with 0.
   if (!may_end_connections()) {
-    return tl::unexpected(fmt::format(
+    return std::unexpected(fmt::format(
         "clients may stay stuck at {}: freeing them needs CAP_NET_ADMIN, or --console and PgBouncer 1.24", address));
   }
   filter.insert(filter.begin(), "--kill");
   filter.insert(filter.end(), {"dst", address});
   if (const auto said = run_ss(filter); !said)
-    return tl::unexpected(fmt::format("connections to {} stay open: {}; install iproute2", address, said.error()));
+    return std::unexpected(fmt::format("connections to {} stay open: {}; install iproute2", address, said.error()));
   return {};
 }
 
@@ -45,21 +45,21 @@ bool may_end_connections() {
 model::Result<void> try_ending_a_connection(boost::asio::io_context& io) {
   using boost::asio::ip::tcp;
   if (!may_end_connections())
-    return tl::unexpected(std::string("to end this host's connections needs root, or CAP_NET_ADMIN"));
+    return std::unexpected(std::string("to end this host's connections needs root, or CAP_NET_ADMIN"));
   const tcp::acceptor server(io, {boost::asio::ip::address_v4::loopback(), 0});
   tcp::socket client(io);
   client.connect(server.local_endpoint());
   auto killed = kill_sockets(fmt::format("127.0.0.1:{}", server.local_endpoint().port()), {});
   pollfd ended{.fd = client.native_handle(), .events = POLLIN, .revents = 0};
   if (!killed || ::poll(&ended, 1, 1'000) == 1) return killed;
-  return tl::unexpected(std::string(
+  return std::unexpected(std::string(
       "`ss --kill` has not ended a trial connection. That needs a kernel with CONFIG_INET_DIAG_DESTROY, and in a "
       "container CAP_NET_ADMIN"));
 }
 
 model::Result<std::multiset<std::string>> clients_of_port(std::uint16_t port) {
   const auto listed = run_ss({"state", "established", "sport", fmt::format(":{}", port)});
-  if (!listed) return tl::unexpected(listed.error());
+  if (!listed) return std::unexpected(listed.error());
   std::multiset<std::string> addresses;
   std::istringstream words(*listed);
   for (std::string received, sent, local, peer; words >> received >> sent >> local >> peer;) {
@@ -75,7 +75,7 @@ model::Result<bool> end_connections_to(const model::HostPort& server) {
   // A server that has stopped in order has left none.
   const auto open = run_ss({"state", "established", "state", "syn-sent", "dst", address});
   if (open && open->empty()) return false;
-  return kill_sockets(address, {}).map([] { return true; });
+  return kill_sockets(address, {}).transform([] { return true; });
 }
 
 model::Result<void> end_attempts_at(const model::HostPort& server) {

@@ -29,7 +29,7 @@ model::Result<void> FollowedPooler::learn_state(bool has_primary, Wanted& wanted
   if (now < state_due_ || !runs()) return {};
   state_due_ = now + 1s;
   const auto state = console_.state();
-  if (!state) return tl::unexpected(state.error());
+  if (!state) return std::unexpected(state.error());
   // The site's own settings win over ours, so its mode is what it says, once it has read the present files.
   has_seen_state_ = true;
   if (!what_.pool || applied.reloaded.config) memory_.pools_transactions = !model::pools_sessions(state->config);
@@ -60,7 +60,7 @@ model::Result<void> FollowedPooler::learn_users(Wanted& wanted) {
     memory_.has_seen_guard = memory_.has_seen_guard || users->guards_pools;
   }
   if (!lacks_users()) return {};
-  return tl::unexpected("the users cannot be read: " + (watch_->failure().empty() ? "no answer" : watch_->failure()));
+  return std::unexpected("the users cannot be read: " + (watch_->failure().empty() ? "no answer" : watch_->failure()));
 }
 
 model::Result<void> FollowedPooler::remember(const Applied& applied) {
@@ -103,9 +103,9 @@ model::Result<void> FollowedPooler::write_users(const std::string& text) {
 
 model::Result<void> FollowedPooler::see_users_loaded() {
   const auto users = console_.ask("SHOW USERS");
-  if (!users) return tl::unexpected(users.error());
+  if (!users) return std::unexpected(users.error());
   if (std::ranges::any_of(*users, [&](const auto& user) { return model::cell_of(user, "name") == mark_; })) return {};
-  return tl::unexpected(
+  return std::unexpected(
       std::string("PgBouncer does not load its users: its log names the mistake, as one in site.ini"));
 }
 

@@ -88,7 +88,7 @@ class Follower {
     if (clients_ && !learn_admission(monitor, learnt)) return;
     const auto text = what_.render(monitor, learnt);
     if (text) wanted_.files.config = *text;
-    note("members", text.map([](const std::string&) {}));
+    note("members", text.transform([](const std::string&) {}));
     if (frees_clients) wanted_.primary = monitor.primary();
     // An import has closed the other side itself, and its own connections there must stay.
     if (before != &monitor) applied_.led_to.clear();
@@ -112,8 +112,8 @@ class Follower {
     model::Result<void> resolved;
     if (!admission.widened.empty()) {
       resolved =
-          tl::unexpected(fmt::format("the addresses of {} are not known here, so its line of pg_hba keeps out all",
-                                     fmt::join(admission.widened, ", ")));
+          std::unexpected(fmt::format("the addresses of {} are not known here, so its line of pg_hba keeps out all",
+                                      fmt::join(admission.widened, ", ")));
     }
     note("names", resolved);
     return true;
@@ -142,10 +142,11 @@ class Follower {
     if (order.step == Step::kWriteConfig) return write(what_.output, wanted_.files.config, 0644);
     if (pooler_) return perform_in_pooler(*pooler_, order);
     if (order.step == Step::kReload && what_.reload)
-      return what_.reload().map_error([&](const std::string& why) { return what_.output + " is written, but " + why; });
+      return what_.reload().transform_error(
+          [&](const std::string& why) { return what_.output + " is written, but " + why; });
     for (const model::HostPort& former : order.former_primaries) {
       const auto had_some = end_connections_to(former);
-      if (!had_some) return tl::unexpected(had_some.error());
+      if (!had_some) return std::unexpected(had_some.error());
       if (*had_some)
         fmt::print(world_.out, "ending this host's connections to the former primary, {}\n",
                    model::host_and_port(former));

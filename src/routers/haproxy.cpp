@@ -55,8 +55,7 @@ std::string haproxy_word(std::string_view text) {
 std::string server_name(const std::string& member, std::set<std::string>& taken) {
   std::string name = member;
   const auto is_allowed = [](unsigned char c) { return (c < 0x80 && std::isalnum(c) != 0) || c == '.' || c == '-'; };
-  std::replace_if(
-      name.begin(), name.end(), [&](char c) { return !is_allowed(static_cast<unsigned char>(c)); }, '_');
+  std::replace_if(name.begin(), name.end(), [&](char c) { return !is_allowed(static_cast<unsigned char>(c)); }, '_');
   std::string free = name;
   for (int i = 2; !taken.insert(free).second; ++i) free = fmt::format("{}_{}", name, i);
   return free;
@@ -93,7 +92,7 @@ std::string bind_address(const RoutedCluster& cluster, const HaproxyOptions& opt
     chosen += fmt::format("{}{}:{}", chosen.empty() ? "" : ",", model::bracketed(address), port);
   if (!chosen.empty()) return chosen;
   const bool has_ipv6 = std::ranges::any_of(
-      cluster.members, [](const RoutedMember& member) { return member.postgres.host.find(':') != std::string::npos; });
+      cluster.members, [](const RoutedMember& member) { return member.postgres.host.contains(':'); });
   return has_ipv6 ? fmt::format("[::]:{} v4v6", port) : fmt::format("*:{}", port);
 }
 

@@ -36,7 +36,7 @@ void add(RoutedCluster& cluster, const std::string& name, const std::optional<mo
   };
   const auto api = net::parse_http_url(api_url, kApiPort);
   if (!postgres || postgres->port == 0 || !api) return leave_out("it has not told its addresses yet");
-  if ((postgres->host + api->host).find('%') != std::string::npos)
+  if ((postgres->host + api->host).contains('%'))
     return leave_out("routers take no IPv6 address with a zone; give it another connect_address");
   if (!is_host(postgres->host) || !is_host(api->host)) return leave_out("its address is not one of a host");
   cluster.members.push_back(
@@ -106,12 +106,12 @@ std::string members_document(const RoutedCluster& cluster) {
 
 model::Result<RoutedCluster> read_members(std::string_view text, std::string_view name) {
   const auto document = settings::parse_yaml(text, name);
-  if (!document) return tl::unexpected(settings::to_text(document.error()));
+  if (!document) return std::unexpected(settings::to_text(document.error()));
   const auto* object = document->value.if_object();
   const auto* members = object ? object->if_contains("members") : nullptr;
   if (members && members->is_array()) return in_answer(*object, members->get_array());
   if (object && object->contains("postgresql") && object->contains("restapi")) return in_configuration(*object);
-  return tl::unexpected(
+  return std::unexpected(
       fmt::format("{} is neither what a member answers to GET /cluster nor the configuration of a node", name));
 }
 

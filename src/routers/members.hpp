@@ -1,9 +1,9 @@
 // Whom a router may lead clients to: the members with their addresses, whoever leads at the moment.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "model/cluster.hpp"

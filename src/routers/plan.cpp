@@ -63,7 +63,7 @@ void load_files(const Wanted& wanted, Applied& applied, const Perform& perform) 
 // Clients that were freed before the reload would come back to the former primary.
 void free_clients(const Wanted& wanted, Applied& applied, const Perform& perform) {
   if (!wanted.primary) return;
-  if (std::ranges::count(applied.led_to, *wanted.primary) == 0) applied.led_to.push_back(*wanted.primary);
+  if (!std::ranges::contains(applied.led_to, *wanted.primary)) applied.led_to.push_back(*wanted.primary);
   if (applied.only_at == wanted.primary && applied.led_to.size() == 1) return;
   if (wanted.config_names_primary && applied.reloaded.config != wanted.files.config) return;
   Order order{.step = Step::kFreeClients, .former_primaries = applied.led_to};

@@ -26,7 +26,7 @@ model::HostPort peer_in(const model::ConsoleRow& row) {
 
 // It, or others of its database or user, have all the servers that it may have.
 bool waits_its_turn(const model::Pool& pool, const model::ConsoleRow& database, const PoolerState& state) {
-  const auto is_used_up = [&](std::int64_t limit, std::string model::Pool::*shared) {
+  const auto is_used_up = [&](std::int64_t limit, std::string model::Pool::* shared) {
     std::int64_t taken = 0;
     for (const model::Pool& other : state.pools) taken += other.*shared == pool.*shared ? other.servers : 0;
     return limit > 0 && taken >= limit - limit / 10;  // servers come and go while it looks
@@ -68,19 +68,19 @@ bool PoolerConsole::runs() const {
 
 model::Result<model::ConsoleTable> PoolerConsole::ask(const std::string& command) {
   auto answer = net::result_of(world_.io, session_->ask(command, std::chrono::seconds(5)));
-  if (!answer) return tl::unexpected(fmt::format("{} in PgBouncer's console: {}", command, answer.error()));
+  if (!answer) return std::unexpected(fmt::format("{} in PgBouncer's console: {}", command, answer.error()));
   return std::move(*answer);
 }
 
 model::Result<void> PoolerConsole::tell(const std::string& command) {
-  return ask(command).map([](const model::ConsoleTable&) {});
+  return ask(command).transform([](const model::ConsoleTable&) {});
 }
 
 model::Result<PoolerState> PoolerConsole::state() {
   std::vector<model::ConsoleTable> tables;
   for (const char* command : {"SHOW CONFIG", "SHOW POOLS", "SHOW DATABASES"}) {
     auto table = ask(command);
-    if (!table) return tl::unexpected(table.error());
+    if (!table) return std::unexpected(table.error());
     tables.push_back(std::move(*table));
   }
   return PoolerState{model::by_key(tables[0]), model::pools_in(tables[1]), std::move(tables[2])};
@@ -95,7 +95,7 @@ model::Result<void> PoolerConsole::await_logins() {
   const auto logs_in = [](const model::ConsoleRow& pool) { return number_of(pool, "sv_login") > 0; };
   for (auto wait = world_.waiting(std::chrono::milliseconds(500), std::chrono::milliseconds(2)); wait.again();) {
     const auto pools = ask("SHOW POOLS");
-    if (!pools) return tl::unexpected(pools.error());
+    if (!pools) return std::unexpected(pools.error());
     if (std::ranges::none_of(*pools, logs_in)) break;
   }
   return {};
@@ -114,9 +114,9 @@ model::Result<void> PoolerConsole::end_clients(const model::ConsoleTable& client
   }
   if (failures.empty()) return {};
   const auto left = ask("SHOW CLIENTS");
-  if (!left) return tl::unexpected(left.error());
+  if (!left) return std::unexpected(left.error());
   for (const model::ConsoleRow& client : *left) {
-    if (failures.contains(cell_of(client, "id"))) return tl::unexpected(failures.at(cell_of(client, "id")));
+    if (failures.contains(cell_of(client, "id"))) return std::unexpected(failures.at(cell_of(client, "id")));
   }
   return {};
 }
@@ -125,14 +125,14 @@ model::Result<void> PoolerConsole::free_clients_at(const std::vector<model::Host
                                                    const model::HostPort& primary,
                                                    const std::vector<std::string>& readers) {
   auto stuck = ask("SHOW SERVERS");
-  if (!stuck) return tl::unexpected(stuck.error());
+  if (!stuck) return std::unexpected(stuck.error());
   // It shows addresses. Of a server that is known by name, only the reload's mark tells.
   std::erase_if(*stuck, [&](const model::ConsoleRow& row) {
     const auto may_be_it = [&](const model::HostPort& server) {
       return host::is_ip_address(server.host) ? peer_in(row) == server : peer_in(row) != primary;
     };
     return cell_of(row, "close_needed") != "1" || cell_of(row, "link").empty() ||
-           std::ranges::count(readers, cell_of(row, "database")) > 0 || std::ranges::none_of(servers, may_be_it);
+           std::ranges::contains(readers, cell_of(row, "database")) || std::ranges::none_of(servers, may_be_it);
   });
   if (stuck->empty()) return {};
   fmt::print(world_.out, "ending {} clients that are at the former primary\n", stuck->size());
@@ -141,11 +141,11 @@ model::Result<void> PoolerConsole::free_clients_at(const std::vector<model::Host
   for (const model::ConsoleRow& server : *stuck) {
     links.insert(cell_of(server, "link"));
     databases.insert(cell_of(server, "database"));
-    if (std::ranges::count(addresses, peer_in(server)) == 0) addresses.push_back(peer_in(server));
+    if (!std::ranges::contains(addresses, peer_in(server))) addresses.push_back(peer_in(server));
   }
   if (!stuck->front().contains("id")) {
     for (const model::HostPort& address : addresses) {
-      if (const auto ended = end_connections_to(address); !ended) return tl::unexpected(ended.error());
+      if (const auto ended = end_connections_to(address); !ended) return std::unexpected(ended.error());
     }
     return {};
   }
@@ -155,7 +155,7 @@ model::Result<void> PoolerConsole::free_clients_at(const std::vector<model::Host
     if (!ended) return ended;
   }
   auto clients = ask("SHOW CLIENTS");
-  if (!clients) return tl::unexpected(clients.error());
+  if (!clients) return std::unexpected(clients.error());
   std::erase_if(*clients, [&](const model::ConsoleRow& client) { return !links.contains(cell_of(client, "ptr")); });
   return end_clients(*clients);
 }
@@ -163,7 +163,7 @@ model::Result<void> PoolerConsole::free_clients_at(const std::vector<model::Host
 model::Result<void> PoolerConsole::end_clients_of(const std::set<std::string>& users) {
   const auto config = ask("SHOW CONFIG");
   auto clients = config ? ask("SHOW CLIENTS") : config;
-  if (!clients) return tl::unexpected(clients.error());
+  if (!clients) return std::unexpected(clients.error());
   const bool has_sessions = model::pools_sessions(model::by_key(*config));
   std::erase_if(*clients, [&](const model::ConsoleRow& client) {
     return !users.contains(cell_of(client, "user")) || cell_of(client, "database") == "pgbouncer" ||

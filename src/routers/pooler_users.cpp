@@ -117,7 +117,8 @@ OwnLogins own_logins_in(const std::string& lines) {
   OwnLogins own;
   for (const model::HbaRule& line : model::parse_hba({lines})) {
     if (line.fields.size() != 2) continue;
-    (own.role.name.empty() ? own.role : own.console) = {line.fields[0][0].text, line.fields[1][0].text};
+    PoolerLogin& login = own.role.name.empty() ? own.role : own.console;
+    login = {line.fields[0][0].text, line.fields[1][0].text};
   }
   return own;
 }
@@ -144,7 +145,7 @@ std::unique_ptr<ports::SqlSession> session_for_users(const World& world, const s
 model::Result<ServerUsers> read_users_once(const World& world, ports::SqlSession& session) {
   UsersWatch::State state;
   net::result_of(world.io, ask_for_users(session, state, 5s));
-  if (!state.known) return tl::unexpected(state.failure);
+  if (!state.known) return std::unexpected(state.failure);
   return std::move(*state.known);
 }
 

@@ -32,7 +32,7 @@ system::SystemResult<void> copy_access(const std::string& from, const struct sta
 system::SystemResult<void> replace_content(const std::string& path, const std::string& text, mode_t mode) {
   std::error_code missing;
   const std::string target = std::filesystem::canonical(path, missing);
-  struct stat status {};
+  struct stat status{};
   if (missing || ::stat(target.c_str(), &status) != 0) return system::write_atomically(path, text, mode);
   if ((mode & S_IROTH) == 0) status.st_mode &= ~mode_t{S_IRWXO};
   const std::string draft = target + ".tmp";
@@ -51,7 +51,7 @@ std::optional<std::string> text_of_file(const std::string& path) {
 }
 
 model::Result<void> replace_file(const std::string& path, const std::string& text, mode_t mode) {
-  return replace_content(path, text, mode).map_error(&system::SystemError::message);
+  return replace_content(path, text, mode).transform_error(&system::SystemError::message);
 }
 
 KeptFile::KeptFile(std::string path, mode_t mode) : path_(std::move(path)), mode_(mode), text_(text_of_file(path_)) {}

@@ -23,7 +23,7 @@ bool append_durably(const std::string& path, std::string_view text) {
 }
 
 bool is_on_a_volume(const std::filesystem::path& path) {
-  struct statfs found {};
+  struct statfs found{};
   if (::statfs(path.c_str(), &found) != 0) return path.has_relative_path() && is_on_a_volume(path.parent_path());
   return found.f_type != TMPFS_MAGIC && found.f_type != OVERLAYFS_SUPER_MAGIC;
 }
@@ -41,7 +41,7 @@ system::SystemResult<std::string> lasting_directory(const std::vector<std::strin
     if (made) return directory.string();
     if (!first_error) first_error = made.error();
   }
-  return tl::unexpected(
+  return std::unexpected(
       first_error.value_or(system::SystemError{ENODEV, "find a lasting volume for " + candidates.at(0)}));
 }
 
@@ -100,11 +100,11 @@ void EventFile::keep(const std::stop_token& stop) {
 // A file that cannot be read is not replaced.
 system::SystemResult<void> EventFile::load() {
   const auto path = place_();
-  if (!path) return tl::unexpected(path.error());
+  if (!path) return std::unexpected(path.error());
   path_ = *path;
   if (is_loaded_) return {};
   const auto text = system::read_file(path_, kLongestEventFile);
-  if (!text && text.error().code != ENOENT) return tl::unexpected(text.error());
+  if (!text && text.error().code != ENOENT) return std::unexpected(text.error());
   model::EventBook whole(budget_);
   if (text) whole.add_earlier(model::read_event_lines(*text), first_id_);
   const std::lock_guard lock(mutex_);
@@ -126,10 +126,10 @@ system::SystemResult<std::uint64_t> EventFile::write() {
     size_ += more.size();
     if (size_ <= 2 * budget_ && append_durably(path_, more)) return last;
   }
-  if (const auto loaded = load(); !loaded) return tl::unexpected(loaded.error());
+  if (const auto loaded = load(); !loaded) return std::unexpected(loaded.error());
   const std::string all = lines_after(0);
   size_ = all.size();
-  return system::write_atomically(path_, all).map([&] { return last; });
+  return system::write_atomically(path_, all).transform([&] { return last; });
 }
 
 }  // namespace matriarch::runtime

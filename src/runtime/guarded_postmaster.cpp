@@ -41,7 +41,7 @@ std::string refusal(const ControlMessage& answer) {
 
 model::Result<std::unique_ptr<GuardedPostmaster>, std::string> GuardedPostmaster::open(asio::any_io_executor executor, std::string run_directory) {
   auto page = guardian::open_page(run_directory);
-  if (!page) return tl::unexpected("cannot find the guardian: " + page.error().message());
+  if (!page) return std::unexpected("cannot find the guardian: " + page.error().message());
   return std::unique_ptr<GuardedPostmaster>(new GuardedPostmaster(std::move(executor), run_directory, std::move(*page)));
 }
 
@@ -57,16 +57,16 @@ asio::awaitable<model::Result<guardian::ProcessRef, std::string>> GuardedPostmas
   const auto patience = std::chrono::steady_clock::now() + kLeftoverPatience;
   while (true) {
     auto content = system::make_sealed_memfd("matriarch launch", text);
-    if (!content) co_return tl::unexpected(content.error().message());
+    if (!content) co_return std::unexpected(content.error().message());
     std::vector<system::Fd> fds;
     fds.push_back(std::move(*content));
     fds.emplace_back(::fcntl(output >= 0 ? output : STDERR_FILENO, F_DUPFD_CLOEXEC, 0));
     const ControlMessage fork{.kind = MessageKind::kFork, .status = (system::boot_time() + kForkWithin).count()};
     const auto answer = co_await line_.ask(fork, std::move(fds), kAnswerTimeout);
-    if (!answer) co_return tl::unexpected(answer.error());
+    if (!answer) co_return std::unexpected(answer.error());
     if (answer->kind == MessageKind::kDone) co_return answer->process;
     const bool something_is_left = answer->status == EAGAIN && std::chrono::steady_clock::now() < patience;
-    if (!something_is_left) co_return tl::unexpected(refusal(*answer));
+    if (!something_is_left) co_return std::unexpected(refusal(*answer));
     co_await pause(executor_, kBetweenLooks);
   }
 }
@@ -82,11 +82,11 @@ asio::awaitable<model::Result<void, std::string>> GuardedPostmaster::fence(guard
   const ControlMessage fence{.kind = MessageKind::kFence};
   std::vector<system::Fd> none;
   const auto answer = co_await line_.ask(fence, std::move(none), limit);
-  if (!answer) co_return tl::unexpected(answer.error());
-  if (answer->kind == MessageKind::kRefused) co_return tl::unexpected(refusal(*answer));
+  if (!answer) co_return std::unexpected(answer.error());
+  if (answer->kind == MessageKind::kRefused) co_return std::unexpected(refusal(*answer));
   while (!is_gone(postmaster)) {
     if (std::chrono::steady_clock::now() >= deadline) {
-      co_return tl::unexpected(std::string("SIGKILL is pending for processes of PostgreSQL that the kernel holds"));
+      co_return std::unexpected(std::string("SIGKILL is pending for processes of PostgreSQL that the kernel holds"));
     }
     co_await pause(executor_, kBetweenLooks);
   }
@@ -121,8 +121,8 @@ void GuardedPostmaster::on_end(std::function<void(guardian::ProcessRef)> callbac
 asio::awaitable<model::Result<void, std::string>> GuardedPostmaster::request(ControlMessage message) {
   std::vector<system::Fd> none;
   const auto answer = co_await line_.ask(message, std::move(none), kAnswerTimeout);
-  if (!answer) co_return tl::unexpected(answer.error());
-  if (answer->kind == MessageKind::kRefused) co_return tl::unexpected(refusal(*answer));
+  if (!answer) co_return std::unexpected(answer.error());
+  if (answer->kind == MessageKind::kRefused) co_return std::unexpected(refusal(*answer));
   co_return model::Result<void, std::string>();
 }
 

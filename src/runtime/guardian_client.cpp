@@ -20,9 +20,9 @@ using guardian::MessageKind;
 
 model::Result<std::unique_ptr<GuardianClient>, std::string> GuardianClient::open(asio::any_io_executor keeper, GuardianPlace place) {
   auto last_resort = guardian::LastResort::watch(place.run_directory, place.data_directory);
-  if (!last_resort) return tl::unexpected("cannot find the guardian: " + last_resort.error().message());
+  if (!last_resort) return std::unexpected("cannot find the guardian: " + last_resort.error().message());
   auto bell = system::connect_seqpacket(guardian::control_path(place.run_directory), true);
-  if (!bell) return tl::unexpected("cannot reach the guardian: " + bell.error().message());
+  if (!bell) return std::unexpected("cannot reach the guardian: " + bell.error().message());
   return std::unique_ptr<GuardianClient>(new GuardianClient(std::move(keeper), place, std::move(*last_resort), std::move(*bell)));
 }
 
@@ -100,9 +100,9 @@ asio::awaitable<model::Result<void, ports::GuardianError>> GuardianClient::arm(s
   const guardian::ControlMessage look{.kind = MessageKind::kLook};
   std::vector<system::Fd> none;
   const auto looked = co_await line_.ask(look, std::move(none), timeout);
-  if (!looked) co_return tl::unexpected(ports::GuardianError{.what = looked.error()});
+  if (!looked) co_return std::unexpected(ports::GuardianError{.what = looked.error()});
   if (acknowledgement().armed_term != term) {
-    co_return tl::unexpected(ports::GuardianError{.what = "the guardian does not watch this lease: it ends too soon, or is not the one on the page"});
+    co_return std::unexpected(ports::GuardianError{.what = "the guardian does not watch this lease: it ends too soon, or is not the one on the page"});
   }
   co_return model::Result<void, ports::GuardianError>();
 }

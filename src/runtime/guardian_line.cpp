@@ -60,7 +60,7 @@ class GuardianLine::Wire : public std::enable_shared_from_this<Wire> {
 asio::awaitable<Answer> GuardianLine::Wire::ask(ControlMessage message, std::vector<system::Fd> fds, model::Milliseconds timeout) {
   const auto self = shared_from_this();
   message.request = ++last_request_;
-  if (const auto sent = send(message, fds); !sent) co_return tl::unexpected(sent.error().message());
+  if (const auto sent = send(message, fds); !sent) co_return std::unexpected(sent.error().message());
   Waiting waiting(*this, message.request);
   waiting.alarm.expires_after(timeout);
   while (!waiting.answer) {
@@ -70,7 +70,7 @@ asio::awaitable<Answer> GuardianLine::Wire::ask(ControlMessage message, std::vec
     if (cancelled) break;
   }
   if (waiting.answer) co_return *std::move(waiting.answer);
-  co_return tl::unexpected(std::string("the guardian gave no answer in time"));
+  co_return std::unexpected(std::string("the guardian gave no answer in time"));
 }
 
 void GuardianLine::Wire::on_news(std::function<void(const ControlMessage&)> callback) {
@@ -86,7 +86,7 @@ void GuardianLine::Wire::close() {
 system::SystemResult<void> GuardianLine::Wire::connect() {
   if (socket_) return {};
   auto socket = system::connect_seqpacket(path_, true);
-  if (!socket) return tl::unexpected(socket.error());
+  if (!socket) return std::unexpected(socket.error());
   system::Fd duplicate(::dup(socket->get()));
   if (!duplicate) return system::failed("duplicate the guardian's socket");
   socket_ = std::move(*socket);
@@ -151,7 +151,7 @@ void GuardianLine::Wire::hang_up(const std::string& why) {
   readable_.close(ignored);
   socket_.reset();
   for (auto& [request, waiting] : waiting_) {
-    waiting->answer = Answer(tl::unexpected(why));
+    waiting->answer = Answer(std::unexpected(why));
     waiting->alarm.cancel();
   }
 }

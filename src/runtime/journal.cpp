@@ -82,7 +82,7 @@ model::Result<void, std::string> Journal::apply(const model::LogSettings& settin
     logs_to_file_ = !settings.dir.empty();
     return {};
   } catch (const spdlog::spdlog_ex& error) {
-    return tl::make_unexpected(std::string(error.what()));
+    return std::unexpected(std::string(error.what()));
   }
 }
 

@@ -275,7 +275,7 @@ model::Tags in_maintenance(model::Tags tags) {
   return tags;
 }
 
-tl::expected<Accepted, Complaints> accept_dynamic(const json::object& document, TimingLimits limits) {
+std::expected<Accepted, Complaints> accept_dynamic(const json::object& document, TimingLimits limits) {
   Accepted accepted;
   Complaints errors;
   refuse_infinite(document, {}, errors);
@@ -289,7 +289,7 @@ tl::expected<Accepted, Complaints> accept_dynamic(const json::object& document, 
   check_names(document, accepted, errors);
   check_postgresql(document, accepted, errors);
   read_own_keys(document, accepted, errors);
-  if (!errors.empty()) return tl::unexpected(std::move(errors));
+  if (!errors.empty()) return std::unexpected(std::move(errors));
   accepted.settings.document = document;
   return accepted;
 }

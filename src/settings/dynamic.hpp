@@ -4,8 +4,8 @@
 #pragma once
 
 #include <boost/json.hpp>
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "model/settings.hpp"
 #include "settings/complaint.hpp"
@@ -23,7 +23,7 @@ struct Accepted {
 model::Tags in_maintenance(model::Tags tags);
 
 // Checks the whole document, its `postgresql` included.
-tl::expected<Accepted, Complaints> accept_dynamic(const boost::json::object& document, TimingLimits limits);
+std::expected<Accepted, Complaints> accept_dynamic(const boost::json::object& document, TimingLimits limits);
 
 // False for what a store would refuse, or no node could read from it.
 bool can_be_stored(const boost::json::object& document);

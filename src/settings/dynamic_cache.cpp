@@ -88,44 +88,44 @@ std::string cache_content(const model::DynamicSettings& accepted) {
   return model::write_json(document);
 }
 
-tl::expected<json::object, Complaint> parse_cache(std::string_view content) {
+std::expected<json::object, Complaint> parse_cache(std::string_view content) {
   auto value = model::read_json(content, kMostCacheBytes);
   if (!value || !value->is_object()) {
-    return tl::unexpected(Complaint{.severity = Severity::kWarning,
+    return std::unexpected(Complaint{.severity = Severity::kWarning,
                                     .wrong = "does not hold a JSON object and is ignored",
                                     .where = std::string(kDynamicCacheName)});
   }
   return std::move(value->get_object());
 }
 
-tl::expected<std::optional<json::object>, Complaint> read_cache(const std::string& data_dir) {
+std::expected<std::optional<json::object>, Complaint> read_cache(const std::string& data_dir) {
   const std::string path = path_in(data_dir);
   std::error_code error;
   if (!std::filesystem::exists(path, error)) return std::nullopt;
   std::ifstream stream(path, std::ios::binary);
-  if (!stream) return tl::unexpected(problem(path, "read", errno));
+  if (!stream) return std::unexpected(problem(path, "read", errno));
   std::string text(kMostCacheBytes + 1, '\0');
   stream.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (stream.bad()) return tl::unexpected(problem(path, "read", errno));
+  if (stream.bad()) return std::unexpected(problem(path, "read", errno));
   text.resize(static_cast<std::size_t>(stream.gcount()));
   auto document = parse_cache(text);
   if (!document) {
     document.error().where = path;
-    return tl::unexpected(document.error());
+    return std::unexpected(document.error());
   }
   return std::move(*document);
 }
 
-tl::expected<void, Complaint> write_cache(const std::string& data_dir, const model::DynamicSettings& accepted, unsigned mode) {
+std::expected<void, Complaint> write_cache(const std::string& data_dir, const model::DynamicSettings& accepted, unsigned mode) {
   const std::string path = path_in(data_dir);
   const std::string temporary = fmt::format("{}.{}", path, ::getpid());
   int error = write_durably(temporary, cache_content(accepted), static_cast<mode_t>(mode));
   if (error == 0 && ::rename(temporary.c_str(), path.c_str()) != 0) error = errno;
   if (error != 0) {
     ::unlink(temporary.c_str());
-    return tl::unexpected(problem(path, "written", error));
+    return std::unexpected(problem(path, "written", error));
   }
-  if (const int failed = sync_directory(data_dir); failed != 0) return tl::unexpected(problem(path, "made durable", failed));
+  if (const int failed = sync_directory(data_dir); failed != 0) return std::unexpected(problem(path, "made durable", failed));
   return {};
 }
 

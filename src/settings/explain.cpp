@@ -243,7 +243,7 @@ model::Result<Explanation> explain(const Layers& layers, std::string wanted) {
   auto paths = explainer.paths_below(wanted);
   if (paths.empty()) paths = explainer.paths_below(std::string(kParameterPrefix) + lower_case(wanted));
   if (paths.empty()) paths = explainer.paths_below("postgresql." + wanted);
-  if (paths.empty() && !wanted.empty()) return tl::unexpected(no_such_key(wanted));
+  if (paths.empty() && !wanted.empty()) return std::unexpected(no_such_key(wanted));
   Explanation explanation{.keys = {}, .complaints = explainer.complaints_of(paths)};
   for (const auto& path : paths) explanation.keys.push_back(explainer.explain_key(path));
   return explanation;

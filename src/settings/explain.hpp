@@ -1,8 +1,8 @@
 // Where the value of a key comes from on one node, and what a change of it needs. No secret is shown.
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "model/names.hpp"

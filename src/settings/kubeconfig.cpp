@@ -34,21 +34,21 @@ PemSource pem_at(const json::object& section, const std::string& key, const std:
 model::Result<Kubeconfig> read_kubeconfig(std::string_view text, const std::string& context,
                                           const std::string& directory) {
   const auto document = parse_yaml(text, "kubeconfig");
-  if (!document) return tl::unexpected("cannot be used: " + to_sentence(document.error()));
-  if (!document->value.is_object()) return tl::unexpected(std::string("is no kubeconfig"));
+  if (!document) return std::unexpected("cannot be used: " + to_sentence(document.error()));
+  if (!document->value.is_object()) return std::unexpected(std::string("is no kubeconfig"));
   const json::object& all = document->value.get_object();
   const std::string wanted = context.empty() ? model::text_at(all, "current-context") : context;
   const auto* chosen = named(all, "contexts", "context", wanted);
   if (!chosen) {
-    return tl::unexpected(fmt::format("has no context {}: name one of its contexts in kubernetes.context", wanted));
+    return std::unexpected(fmt::format("has no context {}: name one of its contexts in kubernetes.context", wanted));
   }
   const std::string cluster_name = model::text_at(*chosen, "cluster"), user_name = model::text_at(*chosen, "user");
   const auto* cluster = named(all, "clusters", "cluster", cluster_name);
   const auto* user = named(all, "users", "user", user_name);
-  if (!cluster) return tl::unexpected(fmt::format("has no cluster {}", cluster_name));
-  if (!user) return tl::unexpected(fmt::format("has no user {}", user_name));
+  if (!cluster) return std::unexpected(fmt::format("has no cluster {}", cluster_name));
+  if (!user) return std::unexpected(fmt::format("has no user {}", user_name));
   if (user->contains("exec") || user->contains("auth-provider")) {
-    return tl::unexpected(
+    return std::unexpected(
         fmt::format("lets a program log in as {}, which is not supported: use a token or a certificate", user_name));
   }
   return Kubeconfig{.server = model::text_at(*cluster, "server"),

@@ -1,9 +1,9 @@
 // How programs outside of a Pod find Kubernetes: the file of kubectl, ~/.kube/config.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "model/names.hpp"
 

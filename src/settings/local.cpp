@@ -30,30 +30,30 @@ constexpr std::uintmax_t kMostFileBytes = 1 << 20;
 Complaint problem(const std::string& where, std::string wrong) { return {.wrong = std::move(wrong), .where = where}; }
 
 // Reads at most one byte more than allowed, so that a device or a pipe cannot fill the memory.
-tl::expected<std::string, Complaint> read_file(const fs::path& path) {
+std::expected<std::string, Complaint> read_file(const fs::path& path) {
   std::ifstream stream(path, std::ios::binary);
-  if (!stream) return tl::unexpected(problem(path.string(), "cannot be read: " + why_unreadable(path.string()).value_or("no answer")));
+  if (!stream) return std::unexpected(problem(path.string(), "cannot be read: " + why_unreadable(path.string()).value_or("no answer")));
   std::string text(kMostFileBytes + 1, '\0');
   stream.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (stream.bad()) return tl::unexpected(problem(path.string(), "cannot be read"));
+  if (stream.bad()) return std::unexpected(problem(path.string(), "cannot be read"));
   text.resize(static_cast<std::size_t>(stream.gcount()));
   return text;
 }
 
 // Regular files of the directory named *.yml or *.yaml, in byte order.
-tl::expected<std::vector<fs::path>, Complaint> files_of(const fs::path& path) {
+std::expected<std::vector<fs::path>, Complaint> files_of(const fs::path& path) {
   std::error_code error;
   if (fs::is_regular_file(path, error)) return std::vector{path};
   if (!fs::is_directory(path, error)) {
-    return tl::unexpected(problem("", fmt::format("invalid config path: {} is neither directory nor file", path.string())));
+    return std::unexpected(problem("", fmt::format("invalid config path: {} is neither directory nor file", path.string())));
   }
   std::vector<fs::path> files;
   fs::directory_iterator entry(path, error);
-  if (error) return tl::unexpected(problem(path.string(), fmt::format("cannot be listed: {}", error.message())));
+  if (error) return std::unexpected(problem(path.string(), fmt::format("cannot be listed: {}", error.message())));
   for (; entry != fs::directory_iterator(); entry.increment(error)) {
     const std::string name = entry->path().filename().string();
     if ((name.ends_with(".yml") || name.ends_with(".yaml")) && entry->is_regular_file(error)) files.push_back(entry->path());
-    if (error) return tl::unexpected(problem(path.string(), fmt::format("cannot be listed: {}", error.message())));
+    if (error) return std::unexpected(problem(path.string(), fmt::format("cannot be listed: {}", error.message())));
   }
   std::sort(files.begin(), files.end());
   return files;

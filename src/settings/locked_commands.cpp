@@ -33,7 +33,7 @@ bool names_a_program(std::string_view key, const boost::json::value& value) {
   const bool is_replica_method =
       (value.is_object() && value.get_object().contains("command")) ||
       (name.starts_with("create_replica_method") && value != boost::json::array{"basebackup"});
-  return is_replica_method || std::ranges::count(kLockedNames, name) > 0 ||
+  return is_replica_method || std::ranges::contains(kLockedNames, name) ||
          std::ranges::any_of(kLockedEndings, [&](auto end) { return name.ends_with(end); });
 }
 

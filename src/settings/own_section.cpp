@@ -43,7 +43,7 @@ model::ApiUser read_api_user(Reader user) {
 void read_api_users(Reader users, model::RestSettings& restapi) {
   for (const auto& entry : users.object()) {
     const std::string name = entry.key();
-    if (name.empty() || name.find(':') != std::string::npos)
+    if (name.empty() || name.contains(':'))
       users.wrong(name, "has a name that HTTP cannot carry", "expected one without a colon");
     if (name == restapi.username) users.wrong(name, "is the user of restapi.authentication", "take another name");
     restapi.users[name] = read_api_user(users.section(name));
@@ -69,7 +69,7 @@ void read_pgbouncer(Reader section, model::Settings& settings) {
 bool is_address_with_prefix(const std::string& text) {
   const auto slash = text.find('/');
   if (slash == std::string::npos) return false;
-  const bool is_v4 = text.find(':') == std::string::npos;
+  const bool is_v4 = !text.contains(':');
   in6_addr bytes{};
   int bits = 0;
   const char* end = text.data() + text.size();
@@ -84,7 +84,7 @@ void read_vip(Reader section, model::Settings& settings) {
     return section.wrong("address", "is no IP address with the length of its prefix",
                          "expected one like 10.0.0.100/24");
   const auto listens = split_list(settings.postgresql.listen_addresses);
-  const char* all = settings.vip.address.find(':') == std::string::npos ? "0.0.0.0" : "::";
+  const char* all = !settings.vip.address.contains(':') ? "0.0.0.0" : "::";
   if (std::ranges::none_of(listens, [&](const auto& host) { return host == "*" || host == all; }))
     section.warn("address", "is not among those that PostgreSQL listens on", "set postgresql.listen to '*:PORT'");
 }

@@ -96,7 +96,7 @@ std::optional<std::string> restart_condition(std::string_view parameter) {
   for (const char* known : {"pg_stat_statements.", "pg_prewarm.", "auto_explain.", "plpgsql."}) {
     if (name.starts_with(known)) return std::nullopt;
   }
-  if (name.find('.') != std::string::npos) return "only if its extension demands one";
+  if (name.contains('.')) return "only if its extension demands one";
   return std::nullopt;
 }
 

@@ -66,8 +66,7 @@ std::optional<std::string> cause_in_structure(std::string_view line) {
   const auto first = line.find_first_not_of(" \t");
   if (first == std::string_view::npos || line[first] == '#') return std::nullopt;
   if (line.starts_with("```")) return "is a mark of Markdown, and not of YAML: leave it out";
-  if (line.substr(0, first).find('\t') != std::string_view::npos)
-    return "has a tab at its beginning: YAML wants blanks there";
+  if (line.substr(0, first).contains('\t')) return "has a tab at its beginning: YAML wants blanks there";
   const auto odd = find_odd_blank(line);
   if (odd && (odd->at == first || (odd->at > 0 && (line[odd->at - 1] == ':' || line[odd->at - 1] == '-')))) {
     return fmt::format("has {} where YAML wants an ordinary blank", odd->name);
@@ -78,10 +77,9 @@ std::optional<std::string> cause_in_structure(std::string_view line) {
 // A value that begins with a character of YAML's own.
 std::optional<std::string> cause_in_value(std::string_view line) {
   for (std::size_t at = 0; at + 1 < line.size(); ++at) {
-    const bool begins_value =
-        (at > 0 && line[at] == ' ' && std::string_view(":-,").find(line[at - 1]) != std::string_view::npos) ||
-        line[at] == '[' || line[at] == '{';
-    if (begins_value && std::string_view("%@`*&!|>").find(line[at + 1]) != std::string_view::npos) {
+    const bool begins_value = (at > 0 && line[at] == ' ' && std::string_view(":-,").contains(line[at - 1])) ||
+                              line[at] == '[' || line[at] == '{';
+    if (begins_value && std::string_view("%@`*&!|>").contains(line[at + 1])) {
       return fmt::format("has a value that begins with {}: put it in quotes", line[at + 1]);
     }
   }
@@ -113,25 +111,25 @@ std::optional<TextMistake> find_mistake(std::string_view text) {
   return std::nullopt;
 }
 
-tl::expected<std::string, TextMistake> read_saved_text(std::string_view bytes) {
+std::expected<std::string, TextMistake> read_saved_text(std::string_view bytes) {
   std::string text;
   switch (encoding_of(bytes)) {
     case Encoding::kUtf8:
       text = bytes;
       break;
     case Encoding::kUtf32:
-      return tl::unexpected(TextMistake{0, "is saved as UTF-32: save it as UTF-8"});
+      return std::unexpected(TextMistake{0, "is saved as UTF-32: save it as UTF-8"});
     case Encoding::kUtf16Little:
     case Encoding::kUtf16Big: {
       auto decoded = from_utf16(bytes, encoding_of(bytes) == Encoding::kUtf16Little);
-      if (!decoded) return tl::unexpected(TextMistake{0, "looks like UTF-16, and is not: save it as UTF-8"});
+      if (!decoded) return std::unexpected(TextMistake{0, "looks like UTF-16, and is not: save it as UTF-8"});
       text = std::move(*decoded);
     }
   }
   if (text.starts_with(kUtf8Mark)) text.erase(0, kUtf8Mark.size());
   boost::replace_all(text, "\r\n", "\n");
   std::ranges::replace(text, '\r', '\n');
-  if (auto mistake = find_mistake(text)) return tl::unexpected(std::move(*mistake));
+  if (auto mistake = find_mistake(text)) return std::unexpected(std::move(*mistake));
   return text;
 }
 
@@ -148,7 +146,7 @@ std::optional<std::string> why_not_meant_so(std::string_view text) {
   for (const std::string_view quote : {"\"", "'", "\u201c", "\u201e", "\u2018"}) {
     if (text.starts_with(quote)) return "begins with a quotation mark, which is taken as a part of it";
   }
-  if (text.starts_with('$') || text.find("${") != std::string_view::npos) {
+  if (text.starts_with('$') || text.contains("${")) {
     return "is taken as it is written: variables in it are not replaced";
   }
   if (const auto odd = find_odd_blank(text)) return fmt::format("has {} in it", odd->name);

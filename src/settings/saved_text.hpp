@@ -1,10 +1,10 @@
 // The text of a file, however the editor saved it: UTF-8 with line feeds comes out, or the cause why not.
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace matriarch::settings {
 
@@ -20,7 +20,7 @@ struct TextMistake {
 std::optional<TextMistake> find_mistake(std::string_view text);
 
 // Understands UTF-16, a byte-order mark, and the line ends of Windows and of old Macs. Control characters are refused.
-tl::expected<std::string, TextMistake> read_saved_text(std::string_view bytes);
+std::expected<std::string, TextMistake> read_saved_text(std::string_view bytes);
 
 // What an editor shows as a blank, or not at all, and YAML takes for a letter; the first one at or after `from`.
 struct OddBlank {

@@ -58,12 +58,12 @@ class TimingReader {
  public:
   TimingReader(const json::object& document, const Limits& limits) : document_(document), limits_(limits) {}
 
-  tl::expected<AdjustedTiming, Complaints> read() {
+  std::expected<AdjustedTiming, Complaints> read() {
     model::Timing& timing = result_.timing;
     timing.loop_wait = read_one("loop_wait", limits_.defaults.loop_wait, limits_.least.loop_wait);
     timing.retry_timeout = read_one("retry_timeout", limits_.defaults.retry_timeout, limits_.least.retry_timeout);
     timing.ttl = read_one("ttl", limits_.defaults.ttl, limits_.least.ttl);
-    if (!errors_.empty()) return tl::unexpected(std::move(errors_));
+    if (!errors_.empty()) return std::unexpected(std::move(errors_));
     if (limits_.sum_rule) keep_the_sum_rule(timing);
     return std::move(result_);
   }
@@ -137,7 +137,7 @@ TimingLimits limits_of(model::StoreKind store, model::Neighbours neighbours) {
 
 model::Timing default_timing(TimingLimits limits) { return limits_of(limits).defaults; }
 
-tl::expected<AdjustedTiming, Complaints> read_timing(const json::object& document, TimingLimits limits) {
+std::expected<AdjustedTiming, Complaints> read_timing(const json::object& document, TimingLimits limits) {
   const Limits found = limits_of(limits);
   auto read = TimingReader(document, found).read();
   if (!read || limits != TimingLimits::kProvisional) return read;

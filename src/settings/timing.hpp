@@ -2,7 +2,7 @@
 #pragma once
 
 #include <boost/json.hpp>
-#include <tl/expected.hpp>
+#include <expected>
 
 #include "model/neighbours.hpp"
 #include "model/settings.hpp"
@@ -31,7 +31,7 @@ struct AdjustedTiming {
 };
 
 // The three keys of a document. A value that is no number makes the document unacceptable: all such are returned.
-tl::expected<AdjustedTiming, Complaints> read_timing(const boost::json::object& document, TimingLimits limits);
+std::expected<AdjustedTiming, Complaints> read_timing(const boost::json::object& document, TimingLimits limits);
 
 // 1.5 s as a number of the document: 1.5; 2 s: 2.
 boost::json::value in_seconds(model::Milliseconds time);

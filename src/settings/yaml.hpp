@@ -4,11 +4,11 @@
 #pragma once
 
 #include <boost/json.hpp>
+#include <expected>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "settings/complaint.hpp"
 
@@ -21,7 +21,7 @@ struct YamlDocument {
 };
 
 // `name` is the file, for complaints. One document; more is an error.
-tl::expected<YamlDocument, Complaint> parse_yaml(std::string_view text, std::string_view name);
+std::expected<YamlDocument, Complaint> parse_yaml(std::string_view text, std::string_view name);
 
 // "is not UTF-8", "has a control character (0x07)": why a text can stand in no document. Nothing: it can.
 std::optional<std::string> why_not_text(std::string_view text);

@@ -264,8 +264,8 @@ class Builder : public YAML::EventHandler {
   int documents_ = 0;
 };
 
-tl::unexpected<Complaint> complaint(std::string_view name, int line, std::string text, std::string right = {}) {
-  return tl::unexpected(Complaint{.wrong = std::move(text), .right = std::move(right), .where = line > 0 ? fmt::format("{}:{}", name, line) : std::string(name)});
+std::unexpected<Complaint> complaint(std::string_view name, int line, std::string text, std::string right = {}) {
+  return std::unexpected(Complaint{.wrong = std::move(text), .right = std::move(right), .where = line > 0 ? fmt::format("{}:{}", name, line) : std::string(name)});
 }
 
 }  // namespace
@@ -275,7 +275,7 @@ std::optional<std::string> why_not_text(std::string_view text) {
   return mistake ? std::optional(mistake->text) : std::nullopt;
 }
 
-tl::expected<YamlDocument, Complaint> parse_yaml(std::string_view bytes, std::string_view name) {
+std::expected<YamlDocument, Complaint> parse_yaml(std::string_view bytes, std::string_view name) {
   if (bytes.size() > kMostText) return complaint(name, 0, fmt::format("is longer than {} bytes", kMostText));
   const auto text = read_saved_text(bytes);
   if (!text) return complaint(name, text.error().line, text.error().text, text.error().remedy);

@@ -30,9 +30,8 @@ Result<std::string> lines_of_options(const json::object& options) {
   std::string text;
   for (const auto& entry : options) {
     const std::string name = entry.key(), value = model::text_at(options, name);
-    if (!host::is_plain_name(name) || name.find("cmd") != std::string::npos ||
-        value.find_first_of("\r\n") != std::string::npos)
-      return tl::unexpected(
+    if (!host::is_plain_name(name) || name.contains("cmd") || value.find_first_of("\r\n") != std::string::npos)
+      return std::unexpected(
           fmt::format("the option {} cannot be set this way: write pgBackRest's configuration by hand", name));
     text += fmt::format("{}={}\n", name, value);
   }
@@ -78,15 +77,15 @@ bool names_the_place(std::string_view option) {
 
 Result<void> check_options(const json::object& options, const std::string& place) {
   if (options.contains("repo1-host") && options.contains("repo1-cipher-pass"))
-    return tl::unexpected(
+    return std::unexpected(
         std::string("a repository host encrypts by its own /etc/pgbackrest.conf: put the passphrase there, and add the "
                     "option repo1-cipher-type=none here"));
   if (options.contains("repo1-host") && !host::is_plain_name(model::text_at(options, "repo1-host")))
-    return tl::unexpected(fmt::format("'{}' names no host; a port belongs into ssh's configuration", place));
+    return std::unexpected(fmt::format("'{}' names no host; a port belongs into ssh's configuration", place));
   if (place.starts_with("s3://") && !options.contains("repo1-s3-key-secret") && !options.contains("repo1-s3-key-type"))
-    return tl::unexpected(std::string(
+    return std::unexpected(std::string(
         "S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, or the option repo1-s3-key-type"));
-  return lines_of_options(options).map([](const auto&) {});
+  return lines_of_options(options).transform([](const auto&) {});
 }
 
 }  // namespace
@@ -96,7 +95,7 @@ Result<json::object> repository_options(const Repository& repository, const sett
   const std::string place = repository.place.substr(0, repository.place.find_last_not_of('/') + 1);
   const bool is_s3 = place.starts_with("s3://"), is_host = place.starts_with("ssh://");
   if (!is_s3 && !is_host && !place.starts_with('/'))
-    return tl::unexpected(fmt::format(
+    return std::unexpected(fmt::format(
         "'{}' is no repository: expected /PATH, s3://BUCKET/PATH, or ssh://USER@HOST/PATH", repository.place));
   json::object options =
       is_s3 ? s3_options(std::string_view(place).substr(5), environment) : json::object{{"repo1-path", place}};
@@ -117,14 +116,14 @@ Result<json::object> repository_options(const Repository& repository, const sett
   }
   for (const std::string& option : repository.more) {
     const auto sign = option.find('=');
-    if (sign == std::string::npos) return tl::unexpected(fmt::format("'{}' is not NAME=VALUE", option));
+    if (sign == std::string::npos) return std::unexpected(fmt::format("'{}' is not NAME=VALUE", option));
     if (sign + 1 == option.size())
       options.erase(option.substr(0, sign));
     else
       options[option.substr(0, sign)] = option.substr(sign + 1);
   }
   if (model::text_at(options, "repo1-cipher-type") == "none") options.erase("repo1-cipher-pass");
-  return check_options(options, place).map([&] { return options; });
+  return check_options(options, place).transform([&] { return options; });
 }
 
 Result<BackupFile> read_backup_file(const settings::Environment& environment) {
@@ -134,7 +133,8 @@ Result<BackupFile> read_backup_file(const settings::Environment& environment) {
         system::exists("/etc/pgbackrest/pgbackrest.conf") ? "/etc/pgbackrest/pgbackrest.conf" : "/etc/pgbackrest.conf";
   const auto text = system::read_file(file.path, 1U << 20U);
   if (!text)
-    return tl::unexpected(text.error().message() + ": install pgbackrest, whose file must belong to PostgreSQL's user");
+    return std::unexpected(text.error().message() +
+                           ": install pgbackrest, whose file must belong to PostgreSQL's user");
   file.is_ours = text->starts_with(kBackupFileMark);
   constexpr std::string_view kDataLine = "\npg1-path=";
   if (const auto at = text->find(kDataLine); at != std::string::npos)
@@ -156,29 +156,29 @@ Result<BackupFile> read_backup_file(const settings::Environment& environment) {
 
 Result<std::string> text_of(const BackupConfiguration& configuration) {
   if (!host::is_plain_name(configuration.stanza))
-    return tl::unexpected(
+    return std::unexpected(
         fmt::format("'{}' is no name for a stanza: letters, digits, '_', '.' and '-'", configuration.stanza));
   const auto global = lines_of_options(configuration.options), own = lines_of_options(configuration.server);
-  if (!global || !own) return tl::unexpected((global ? own : global).error());
+  if (!global || !own) return std::unexpected((global ? own : global).error());
   return fmt::format("{}{}{}\n[global]\n{}\n[{}]\n{}", kBackupFileMark, kRevisionMark, configuration.revision, *global,
                      configuration.stanza, *own);
 }
 
 Result<void> check_backup_file(const settings::Environment& environment, const BackupConfiguration& configuration) {
   const auto file = read_backup_file(environment);
-  if (!file) return tl::unexpected(file.error());
+  if (!file) return std::unexpected(file.error());
   if (file->has_stanza && !file->is_ours)
-    return tl::unexpected(file->path +
-                          " is the site's own, and stays: use `backup setup --stanza NAME` without a repository");
+    return std::unexpected(file->path +
+                           " is the site's own, and stays: use `backup setup --stanza NAME` without a repository");
   if (file->data_dir != model::text_at(configuration.server, "pg1-path") &&
       system::exists(file->data_dir + "/PG_VERSION"))
-    return tl::unexpected(
+    return std::unexpected(
         fmt::format("{} serves the data in {}: give this node a file of its own, by PGBACKREST_CONFIG in its service. "
                     "If that data is retired, rename its directory",
                     file->path, file->data_dir));
   if (::access(file->path.c_str(), W_OK) != 0)
-    return tl::unexpected(fmt::format("{0} must belong to PostgreSQL's user: chown postgres: {0}", file->path));
-  return text_of(configuration).map([](const auto&) {});
+    return std::unexpected(fmt::format("{0} must belong to PostgreSQL's user: chown postgres: {0}", file->path));
+  return text_of(configuration).transform([](const auto&) {});
 }
 
 // In place: the file is PostgreSQL's user's, its directory root's.
@@ -203,7 +203,7 @@ Result<void> write_backup_file(const settings::Environment& environment, const B
     std::filesystem::resize_file(file.path, text.size(), error);
     if (!error && system::sync_path(file.path)) return {};
   }
-  return tl::unexpected(
+  return std::unexpected(
       fmt::format("{0} cannot be written. It must belong to PostgreSQL's user: chown postgres: {0}", file.path));
 }
 

@@ -35,13 +35,13 @@ constexpr long kAuthorityLife = 2 * kNodeLife;
 constexpr long kClocksMayDifferBy = kDay;
 constexpr std::string_view kAuthorityName = "Matriarch cluster authority";
 
-tl::unexpected<std::string> failed(const std::string& what) {
+std::unexpected<std::string> failed(const std::string& what) {
   const unsigned long code = ::ERR_get_error();
   ::ERR_clear_error();
   const char* reason = code == 0 ? nullptr : ::ERR_reason_error_string(code);
   std::string text = what;
   if (reason != nullptr) text.append(": ").append(reason);
-  return tl::unexpected(std::move(text));
+  return std::unexpected(std::move(text));
 }
 
 Bio reader(const std::string& text) {
@@ -160,9 +160,9 @@ Result<std::string> make_key() {
 
 Result<Authority> make_authority() {
   const auto pem = make_key();
-  if (!pem) return tl::unexpected(pem.error());
+  if (!pem) return std::unexpected(pem.error());
   auto text = certify_authority(*read_key(*pem), std::string(kAuthorityName));
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   return Authority{.certificate = std::move(*text), .key = *pem};
 }
 
@@ -172,7 +172,7 @@ Result<Authority> make_successor(const Authority& former) {
   if (!former_key || !issuer || ::X509_check_private_key(issuer.get(), former_key.get()) != 1)
     return failed("the authority's key does not belong to its certificate");
   const auto pem = make_key();
-  if (!pem) return tl::unexpected(pem.error());
+  if (!pem) return std::unexpected(pem.error());
   // With the name of its predecessor, the certificate that this one signs would pass for a root.
   std::array<unsigned char, 4> number{};
   if (::RAND_bytes(number.data(), static_cast<int>(number.size())) != 1) return failed("no random numbers");
@@ -180,7 +180,7 @@ Result<Authority> make_successor(const Authority& former) {
   const Key key = read_key(*pem);
   const auto crossed = certify_authority(*key, name, issuer.get(), former_key.get());
   const auto own = certify_authority(*key, name);
-  if (!crossed || !own) return tl::unexpected(crossed ? own.error() : crossed.error());
+  if (!crossed || !own) return std::unexpected(crossed ? own.error() : crossed.error());
   return Authority{.certificate = *crossed + *own, .key = *pem};
 }
 

@@ -51,7 +51,7 @@ std::string without_comment(std::string entry) {
 bool names_a_file(const std::string& line) {
   const std::string entry = without_comment(line);
   for (std::size_t at = entry.find('@'); at != std::string::npos; at = entry.find('@', at + 1)) {
-    if (at > 0 && std::string_view(" \t,").find(entry[at - 1]) != std::string_view::npos) return true;
+    if (at > 0 && std::string_view(" \t,").contains(entry[at - 1])) return true;
   }
   return entry.starts_with("include");
 }
@@ -69,9 +69,8 @@ bool listened_here_alone(const FormerServer& server) {
 // Harmless as long as the network did not reach the server.
 bool trusts_the_network(const std::string& line) {
   const std::string entry = without_comment(line);
-  const bool is_of_this_host = entry.starts_with("local") || entry.find("127.0.0.1") != std::string::npos ||
-                               entry.find("::1") != std::string::npos || entry.find("localhost") != std::string::npos ||
-                               entry.find("samehost") != std::string::npos;
+  const bool is_of_this_host = entry.starts_with("local") || entry.contains("127.0.0.1") || entry.contains("::1") ||
+                               entry.contains("localhost") || entry.contains("samehost");
   return !is_of_this_host && entry.ends_with("trust");
 }
 
@@ -148,7 +147,7 @@ json::object shared_parameters(const FormerServer& server) {
 }  // namespace
 
 Result<json::object> taking_over(json::object configuration, const FormerServer& server) {
-  if (auto why = refusal(server)) return tl::unexpected(std::move(*why));
+  if (auto why = refusal(server)) return std::unexpected(std::move(*why));
   auto& postgresql = configuration["postgresql"].as_object();
   name_users(postgresql);
   auto parameters = shared_parameters(server);
@@ -176,7 +175,7 @@ std::vector<std::string> changes_for(const FormerServer& server) {
     changes.emplace_back(
         "it listened on this host alone; now the network reaches it, and pg_hba.conf decides who gets in");
   const std::string certificate = parameter(server, "ssl_cert_file");
-  if (parameter(server, "ssl") == "on" && certificate.find("snakeoil") == std::string::npos)
+  if (parameter(server, "ssl") == "on" && !certificate.contains("snakeoil"))
     changes.push_back(fmt::format("clients meet a certificate of the cluster instead of {}", certificate));
   if (!parameter(server, "synchronous_standby_names").empty())
     changes.emplace_back(

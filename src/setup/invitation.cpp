@@ -60,9 +60,9 @@ boost::json::object remembered(const boost::json::object& kept, model::WallTime 
 
 Result<Invitation> make_invitation(const std::string& authority_certificate) {
   auto authority = fingerprint(authority_certificate);
-  if (!authority) return tl::unexpected(authority.error());
+  if (!authority) return std::unexpected(authority.error());
   unsigned char bytes[kIdSize + kSecretSize] = {};
-  if (::RAND_bytes(bytes, sizeof bytes) != 1) return tl::unexpected(std::string("no random numbers"));
+  if (::RAND_bytes(bytes, sizeof bytes) != 1) return std::unexpected(std::string("no random numbers"));
   const std::string random(reinterpret_cast<const char*>(bytes), sizeof bytes);
   return Invitation{
       .id = random.substr(0, kIdSize), .secret = random.substr(kIdSize), .fingerprint = std::move(*authority)};
@@ -95,7 +95,7 @@ Result<boost::json::object> with_invitation(boost::json::object kept, const Invi
                                             model::WallTime expires_at, model::WallTime now) {
   kept = remembered(kept, now);
   if (kept.size() >= kMostKept)
-    return tl::unexpected(fmt::format("{} invitations were given since yesterday, which is the most", kMostKept));
+    return std::unexpected(fmt::format("{} invitations were given since yesterday, which is the most", kMostKept));
   kept[net::base64_encode(invitation.id)] = {{"secret_sha256", net::base64_encode(sha256(invitation.secret))},
                                              {"expires_at", in_seconds(expires_at)}};
   return kept;
@@ -107,11 +107,11 @@ Result<boost::json::object> with_guest(boost::json::object kept, const Invitatio
   const std::string expected = value != nullptr ? model::text_at(*value, "secret_sha256") : "";
   const std::string given = net::base64_encode(sha256(invitation.secret));
   if (expected.size() != given.size() || ::CRYPTO_memcmp(expected.data(), given.data(), given.size()) != 0)
-    return tl::unexpected(std::string("this cluster gave no such token, or it ended more than a day ago"));
+    return std::unexpected(std::string("this cluster gave no such token, or it ended more than a day ago"));
   auto& entry = value->get_object();
   if (const auto by = model::text_at(entry, "used_by"); !by.empty())
-    return tl::unexpected(fmt::format("this token was used already, by {}; each lets one node in", by));
-  if (end_of(*value) <= in_seconds(now)) return tl::unexpected(std::string("this token has expired"));
+    return std::unexpected(fmt::format("this token was used already, by {}; each lets one node in", by));
+  if (end_of(*value) <= in_seconds(now)) return std::unexpected(std::string("this token has expired"));
   entry["used_by"] = member;
   return kept;
 }

@@ -15,7 +15,7 @@ std::string altered_by_hand(const model::Settings& settings) {
   const std::string altered =
       system::read_file(settings.postgresql.data_dir + "/postgresql.auto.conf", kLongestConfiguration).value_or("");
   for (std::string name : {"ssl_cert_file", "ssl_key_file"}) {
-    if (("\n" + altered).find("\n" + name) != std::string::npos) return name;
+    if (("\n" + altered).contains("\n" + name)) return name;
   }
   return {};
 }
@@ -42,7 +42,7 @@ Result<bool> is_ours(const UsedCertificate& one, const model::Settings& settings
   if (one.keyfile.empty() || one.keyfile == one.certfile) return false;  // somebody has put the key inside
   const std::filesystem::path made = host::Files(settings.scope).certificate;
   if (one.certfile == std::filesystem::path(settings.authority_keyfile).replace_filename(made.filename())) return true;
-  return read_pem(one.certfile).map([&](const std::string& pem) {
+  return read_pem(one.certfile).transform([&](const std::string& pem) {
     return is_signed_by_cluster(pem, authority.certificate);
   });
 }
@@ -50,13 +50,13 @@ Result<bool> is_ours(const UsedCertificate& one, const model::Settings& settings
 Result<std::string> read_pem(const std::string& path) {
   constexpr std::size_t kLongestPem = 64U << 10U;
   auto content = system::read_file(path, kLongestPem);
-  if (!content) return tl::unexpected(fmt::format("{}: {}", path, content.error().message()));
+  if (!content) return std::unexpected(fmt::format("{}: {}", path, content.error().message()));
   return std::move(*content);
 }
 
 Result<Authority> read_authority(const model::Settings& settings) {
   const auto certificate = read_pem(settings.restapi.tls.cafile), key = read_pem(settings.authority_keyfile);
-  if (!certificate || !key) return tl::unexpected(certificate ? key.error() : certificate.error());
+  if (!certificate || !key) return std::unexpected(certificate ? key.error() : certificate.error());
   return Authority{.certificate = *certificate, .key = *key};
 }
 

@@ -112,7 +112,7 @@ Result<std::string> make_password() {
   constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
   std::array<unsigned char, 32> bytes{};
   if (::RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1)
-    return tl::unexpected(std::string("no random numbers"));
+    return std::unexpected(std::string("no random numbers"));
   std::string password;
   for (const unsigned char byte : bytes) password += kAlphabet[byte % kAlphabet.size()];
   return password;
@@ -122,7 +122,7 @@ Result<Passwords> make_passwords() {
   Passwords passwords;
   for (std::string* one : {&passwords.api, &passwords.superuser, &passwords.replication, &passwords.rewind}) {
     auto made = make_password();
-    if (!made) return tl::unexpected(made.error());
+    if (!made) return std::unexpected(made.error());
     *one = std::move(*made);
   }
   return passwords;
@@ -201,7 +201,7 @@ void derive_parameters(json::object& configuration, int cores) {
 }
 
 void listen_on_kind_of(const std::string& address, json::object& configuration) {
-  if (address.find(':') == std::string::npos) return;
+  if (!address.contains(':')) return;
   for (const char* name : {"restapi", "embedded"})
     move_address(section_of(configuration, name), "listen", "0.0.0.0", "::");
   move_address(section_of(configuration, "postgresql"), "listen", "0.0.0.0", "*");

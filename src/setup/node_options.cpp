@@ -23,9 +23,9 @@ Result<std::uint16_t> read_port(std::string_view text) {
   std::uint16_t port = 0;
   const auto [end, error] = std::from_chars(text.begin(), text.end(), port);
   if (error != std::errc{} || end != text.end() || port < 1024)
-    return tl::unexpected(fmt::format("'{}' is no port from 1024 to 65535", text));
-  if (const host::NodePorts own; std::ranges::count(own.all(), port) > 0)
-    return tl::unexpected(fmt::format("the node needs {} for its {}", port, port == own.api ? "REST API" : "store"));
+    return std::unexpected(fmt::format("'{}' is no port from 1024 to 65535", text));
+  if (const host::NodePorts own; std::ranges::contains(own.all(), port))
+    return std::unexpected(fmt::format("the node needs {} for its {}", port, port == own.api ? "REST API" : "store"));
   return port;
 }
 
@@ -35,25 +35,25 @@ Result<std::int64_t> read_memory(std::string_view text) {
   const std::string unit = spelt.substr(unit_at, 1), ending = spelt.substr(unit_at + unit.size());
   const auto number = model::parse_real(settings::trimmed(std::string_view(spelt).substr(0, unit_at)));
   if (!number || unit.empty() || !(ending.empty() || ending == "b" || ending == "i" || ending == "ib"))
-    return tl::unexpected(fmt::format("'{}' is no size such as 512MB or 4GB", text));
+    return std::unexpected(fmt::format("'{}' is no size such as 512MB or 4GB", text));
   const double megabytes = *number * (unit == "m" ? 1 : unit == "g" ? 1 << 10 : 1 << 20);
   if (!(megabytes >= 128 && megabytes <= 1 << 26))
-    return tl::unexpected(fmt::format("'{}' is not between 128MB and 64TB", text));
+    return std::unexpected(fmt::format("'{}' is not between 128MB and 64TB", text));
   return static_cast<std::int64_t>(megabytes) << 20;
 }
 
 Result<std::string> read_directory(std::string_view text) {
-  const std::string path = settings::whole_path(settings::trimmed(text));
-  if (const auto why = settings::why_not_text(path)) return tl::unexpected("the path " + *why);
+  std::string path = settings::whole_path(settings::trimmed(text));
+  if (const auto why = settings::why_not_text(path)) return std::unexpected("the path " + *why);
   if (path.find_first_of("\t\r\n") != std::string::npos)
-    return tl::unexpected(std::string("the path has a tab or a line end in it"));
+    return std::unexpected(std::string("the path has a tab or a line end in it"));
   if (!path.empty() && !path.starts_with('/'))
-    return tl::unexpected(std::string("the current directory is gone: give the whole path"));
-  if (path.find("/..") == std::string::npos) return path;
+    return std::unexpected(std::string("the current directory is gone: give the whole path"));
+  if (!path.contains("/..")) return path;
   // The service may not be allowed into the directory that ".." leads out of.
   std::error_code error;
   const auto direct = std::filesystem::weakly_canonical(path, error);
-  if (error) return tl::unexpected(fmt::format("{}: {}", path, error.message()));
+  if (error) return std::unexpected(fmt::format("{}: {}", path, error.message()));
   return settings::whole_path(direct.string());
 }
 
@@ -69,8 +69,8 @@ Result<void> check_options_in(const boost::json::object& configuration) {
   for (const auto& complaint : settings::validate(configuration, {}, {.ignore_listen_port = true})) {
     const auto option = options.find(complaint.path);
     if (complaint.severity == settings::Severity::kError && option != options.end())
-      return tl::unexpected(fmt::format("{}\nNothing was changed. Choose another with {}",
-                                        settings::to_sentence(complaint), option->second));
+      return std::unexpected(fmt::format("{}\nNothing was changed. Choose another with {}",
+                                         settings::to_sentence(complaint), option->second));
   }
   return {};
 }

@@ -20,7 +20,7 @@ std::string note_of_programs(const std::string& data_dir) {
 Result<void> note_programs(const std::string& data_dir, const boost::json::object& local, const std::string& bin_dir) {
   const boost::json::object note{{"bin_dir", bin_dir}, {"in_place_of", configured_programs(local)}};
   const auto written = system::write_atomically(note_of_programs(data_dir), model::write_json(note) + "\n");
-  if (!written) return tl::unexpected(written.error().message());
+  if (!written) return std::unexpected(written.error().message());
   return {};
 }
 

@@ -21,7 +21,7 @@ bool says_it_is_generated(const std::string& text) {
   for (std::string line; std::getline(lines, line);) {
     if (!line.starts_with('#')) continue;
     for (const char* mark : {"ansible managed", "managed by", "do not edit"}) {
-      if (line.find(mark) != std::string::npos) return true;
+      if (line.contains(mark)) return true;
     }
   }
   return false;
@@ -41,14 +41,14 @@ Result<void> overwrite_in_place(const std::string& path, std::size_t length, std
   if (file && put(std::string(content.size() - length, '\n'), length) && put(content, 0) &&
       ::ftruncate(file.get(), wanted) == 0)
     return {};
-  return tl::unexpected(fmt::format("{} cannot be written: {}", path, std::strerror(errno)));
+  return std::unexpected(fmt::format("{} cannot be written: {}", path, std::strerror(errno)));
 }
 
 Result<void> rewrite_one(const std::string& path, const std::string& content) {
   std::error_code error;
   const auto real = std::filesystem::canonical(path, error);
-  struct stat file {};
-  if (error || ::stat(real.c_str(), &file) != 0) return tl::unexpected(path + " is gone");
+  struct stat file{};
+  if (error || ::stat(real.c_str(), &file) != 0) return std::unexpected(path + " is gone");
   const bool can_be_replaced = file.st_gid == ::getegid() && file.st_nlink == 1;
   if (can_be_replaced && system::write_atomically(real, content, file.st_mode & 0777)) return {};
   return overwrite_in_place(real, static_cast<std::size_t>(file.st_size), content);
@@ -68,20 +68,21 @@ std::string home_of(const settings::LocalSource& source, const settings::Loaded&
 
 Result<std::string> read_own_file(const std::string& path) {
   auto text = system::read_file(path, 1 << 20);
-  if (!text) return tl::unexpected(text.error().message());
-  struct stat file {};
+  if (!text) return std::unexpected(text.error().message());
+  struct stat file{};
   if (::stat(path.c_str(), &file) != 0 || file.st_uid != ::geteuid())
-    return tl::unexpected(path + " does not belong to the service's user");
-  if ((file.st_mode & S_IWUSR) == 0 || ::access(path.c_str(), W_OK) != 0) return tl::unexpected(path + " is read-only");
+    return std::unexpected(path + " does not belong to the service's user");
+  if ((file.st_mode & S_IWUSR) == 0 || ::access(path.c_str(), W_OK) != 0)
+    return std::unexpected(path + " is read-only");
   return std::move(*text);
 }
 
 Result<std::string> read_own_configuration(const settings::LocalSource& source, const std::string& path) {
-  if (!path.starts_with('/')) return tl::unexpected("it is set by the " + path);
+  if (!path.starts_with('/')) return std::unexpected("it is set by the " + path);
   if (path.starts_with("/run/") || source.environment.contains("KUBERNETES_SERVICE_HOST"))
-    return tl::unexpected(path + " would not outlast a restart of its host or pod");
+    return std::unexpected(path + " would not outlast a restart of its host or pod");
   auto text = read_own_file(path);
-  if (text && says_it_is_generated(*text)) return tl::unexpected(path + " says that another program manages it");
+  if (text && says_it_is_generated(*text)) return std::unexpected(path + " says that another program manages it");
   return text;
 }
 
@@ -89,8 +90,8 @@ Result<FileTexts> rewrite(const FileTexts& files) {
   FileTexts before;
   for (const auto& [path, content] : files) {
     auto old = read_own_file(path);
-    if (!old) return tl::unexpected(old.error());
-    if (const auto written = rewrite_one(path, content); !written) return tl::unexpected(written.error());
+    if (!old) return std::unexpected(old.error());
+    if (const auto written = rewrite_one(path, content); !written) return std::unexpected(written.error());
     before[path] = std::move(*old);
   }
   return before;

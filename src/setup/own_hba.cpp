@@ -70,7 +70,7 @@ bool has_hba_file_elsewhere(const model::PostgresSettings& settings) {
 Result<json::object> own_hba_lists(const settings::LocalSource& source, const model::PostgresSettings& settings,
                                    const std::vector<std::string>& sought) {
   const auto loaded = settings::load(source);
-  if (!loaded.usable()) return tl::unexpected(source.path + " has a mistake: `matriarch --validate-config` names it");
+  if (!loaded.usable()) return std::unexpected(source.path + " has a mistake: `matriarch --validate-config` names it");
   json::object lists;
   const std::string path = hba_path(settings);
   // Why it cannot be read is told by its obstacle.
@@ -88,23 +88,23 @@ Result<json::object> own_hba_lists(const settings::LocalSource& source, const mo
 Result<FileTexts> edit_hba(const settings::LocalSource& source, const model::PostgresSettings& settings,
                            const json::object& change) {
   const auto lists = own_hba_lists(source, settings);
-  if (!lists) return tl::unexpected(lists.error());
+  if (!lists) return std::unexpected(lists.error());
   const std::string key = model::text_at(change, "list");
   const auto *list = lists->if_contains(key), *before = change.if_contains("before"),
              *position = change.if_contains("at");
   if (list == nullptr || before == nullptr || position == nullptr || !position->is_int64())
-    return tl::unexpected(std::string(R"(a change needs "list", "before" and "at")"));
+    return std::unexpected(std::string(R"(a change needs "list", "before" and "at")"));
   const std::string file = model::text_at(list->get_object(), "file");
-  if (list->at("lines") != *before) return tl::unexpected(file + " was changed meanwhile: try again");
+  if (list->at("lines") != *before) return std::unexpected(file + " was changed meanwhile: try again");
   const bool is_yaml = key != "pg_hba.conf";
   const auto text = is_yaml ? read_own_configuration(source, file) : read_own_file(file);
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   const auto at = static_cast<std::size_t>(position->get_int64());
   const auto line = change.contains("line") ? std::optional(model::text_at(change, "line")) : std::nullopt;
   const auto changed =
       is_yaml ? with_list_changed(*text, "postgresql." + key, at, line) : with_line_changed(*text, at, line);
   if (!changed)
-    return tl::unexpected(fmt::format("that line of {} cannot be changed alone: edit the file, and reload", file));
+    return std::unexpected(fmt::format("that line of {} cannot be changed alone: edit the file, and reload", file));
   return FileTexts{{file, *changed}};
 }
 

@@ -88,15 +88,15 @@ bool verifies(const std::string& verifier, const std::string& user, const std::s
 Result<void> edit_password(const settings::LocalSource& source, const OwnUser& user, PasswordEdit edit,
                            const std::string& password, FileTexts& files) {
   const auto loaded = settings::load(source);
-  if (!loaded.usable()) return tl::unexpected(source.path + " has a mistake: `matriarch --validate-config` names it");
+  if (!loaded.usable()) return std::unexpected(source.path + " has a mistake: `matriarch --validate-config` names it");
   for (const auto& name : user.sections) {
     const std::string section = "postgresql.authentication." + name,
                       path = home_of(source, loaded, section + ".password");
     const auto text = files.contains(path) ? files.at(path) : read_own_configuration(source, path);
-    if (!text) return tl::unexpected(text.error());
+    if (!text) return std::unexpected(text.error());
     auto changed = with_password(*text, section, edit, password);
     if (!changed)
-      return tl::unexpected(
+      return std::unexpected(
           fmt::format("{}.password in {} is no plain value that could be changed alone", section, path));
     files[path] = std::move(*changed);
   }

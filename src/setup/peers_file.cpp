@@ -25,7 +25,7 @@ model::Result<void> add_peer(const std::string& file, const std::string& address
   std::string content;
   for (const auto& peer : peers) content += peer + "\n";
   if (const auto written = system::write_atomically(file, content); !written)
-    return tl::unexpected(file + ": " + written.error().message());
+    return std::unexpected(file + ": " + written.error().message());
   return {};
 }
 

@@ -29,10 +29,10 @@ Result<TlsNames> parse_tls_names(const std::vector<std::string>& lists) {
   for (const auto& name : settings::split_list(all)) {
     if (name.empty()) continue;
     if (!host::is_host(name.starts_with("*.") ? name.substr(2) : name))
-      return tl::unexpected(fmt::format("'{}' is no host name or address: write it without port or prefix", name));
+      return std::unexpected(fmt::format("'{}' is no host name or address: write it without port or prefix", name));
     names.insert(name);
   }
-  if (names.size() > kMostNames) return tl::unexpected(fmt::format("more than {} names: use a wildcard", kMostNames));
+  if (names.size() > kMostNames) return std::unexpected(fmt::format("more than {} names: use a wildcard", kMostNames));
   return TlsNames(names.begin(), names.end());
 }
 
@@ -40,8 +40,8 @@ Result<TlsNames> read_tls_names(const std::string& authority_keyfile) {
   const std::string file = names_file(authority_keyfile);
   const auto content = system::read_file(file, kLongestNamesFile);
   if (!content && content.error().code == ENOENT) return TlsNames();
-  if (!content) return tl::unexpected(content.error().message());
-  return parse_tls_names({*content}).map_error([&](const std::string& why) { return file + ": " + why; });
+  if (!content) return std::unexpected(content.error().message());
+  return parse_tls_names({*content}).transform_error([&](const std::string& why) { return file + ": " + why; });
 }
 
 Result<void> write_tls_names(const std::string& authority_keyfile, const TlsNames& names) {

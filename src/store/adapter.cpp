@@ -8,8 +8,8 @@ Milliseconds time_left(Deadline deadline) {
   return std::max(std::chrono::duration_cast<Milliseconds>(deadline - Clock::now()), Milliseconds(0));
 }
 
-tl::unexpected<StoreError> failed(StoreFailure failure, std::string what) {
-  return tl::unexpected(StoreError{failure, std::move(what)});
+std::unexpected<StoreError> failed(StoreFailure failure, std::string what) {
+  return std::unexpected(StoreError{failure, std::move(what)});
 }
 
 StoreError unknown_if(bool may_be_done, StoreError error) {

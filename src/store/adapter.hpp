@@ -32,7 +32,7 @@ using Report = std::function<void(std::string)>;
 // Zero once the deadline has passed.
 Milliseconds time_left(Deadline deadline);
 
-tl::unexpected<StoreError> failed(StoreFailure failure, std::string what);
+std::unexpected<StoreError> failed(StoreFailure failure, std::string what);
 // kUnknown instead of the error's own kind if an earlier attempt, whose answer was lost, may have made the write.
 StoreError unknown_if(bool may_be_done, StoreError error);
 

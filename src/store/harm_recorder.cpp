@@ -32,7 +32,7 @@ boost::asio::awaitable<void> HarmRecorder::write_all() {
   while (!waiting_.empty()) {
     const auto view = store_.view();
     const auto count = std::ssize(waiting_);
-    ports::StoreResult<model::Revision> written = tl::unexpected(ports::StoreError{.what = "it was not read yet"});
+    ports::StoreResult<model::Revision> written = std::unexpected(ports::StoreError{.what = "it was not read yet"});
     if (view) {
       model::Ledger next = view->harms;
       for (const auto& event : waiting_) model::put_on_record(next.document, event, me_);

@@ -96,7 +96,7 @@ RecordStore::Written RecordStore::write_ledger(model::Ledger::Kind kind, model::
 
 RecordStore::Written RecordStore::begin_anew(std::string system_id, Milliseconds timeout) {
   const auto before = co_await read(timeout);
-  if (!before) co_return tl::unexpected(before.error());
+  if (!before) co_return std::unexpected(before.error());
   // A request that has timed out may still arrive when the cluster serves again, so this write and the last one are
   // conditional on a version. /sync is emptied and not removed: else a former primary's late request to create it would
   // succeed.
@@ -113,7 +113,7 @@ RecordStore::Written RecordStore::begin_anew(std::string system_id, Milliseconds
     if (!erased) co_return erased;
   }
   const auto now = co_await read(timeout);  // in Kubernetes, the history shares its version
-  if (!now) co_return tl::unexpected(now.error());
+  if (!now) co_return std::unexpected(now.error());
   co_return co_await replace_initialize(std::move(system_id), (*now)->initialize_revision, timeout);
 }
 
@@ -122,7 +122,7 @@ AsyncResult<void> RecordStore::copy_records(ClusterPtr from, Milliseconds timeou
   for (const auto& record : records) {
     Change change{.name = std::string(record.first), .value = record.second, .expected = Revision{}};
     const auto made = co_await make(std::move(change), timeout);
-    if (!made && made.error().failure != StoreFailure::kConflict) co_return tl::unexpected(made.error());
+    if (!made && made.error().failure != StoreFailure::kConflict) co_return std::unexpected(made.error());
   }
   co_return StoreResult<void>();
 }

@@ -36,22 +36,23 @@ constexpr std::size_t kLongestText = 1U << 20U;
 
 }  // namespace
 
-tl::expected<std::string, std::string> as_user(const std::string& user, std::chrono::milliseconds limit,
-                                               const std::function<std::string()>& work,
-                                               const std::vector<gid_t>& groups) {
+std::expected<std::string, std::string> as_user(const std::string& user, std::chrono::milliseconds limit,
+                                                const std::function<std::string()>& work,
+                                                const std::vector<gid_t>& groups) {
   const bool is_number = !user.empty() && user.find_first_not_of("0123456789") == std::string::npos;
   const passwd* found = is_number ? ::getpwuid(static_cast<uid_t>(std::atoll(user.c_str()))) : ::getpwnam(user.c_str());
-  if (found == nullptr) return tl::unexpected("there is no user " + user);
+  if (found == nullptr) return std::unexpected("there is no user " + user);
   const Fd output(::memfd_create("as_user", MFD_CLOEXEC));
   const pid_t child = output ? ::fork() : -1;
-  if (child < 0) return tl::unexpected(std::string("no process can be started"));
+  if (child < 0) return std::unexpected(std::string("no process can be started"));
   if (child == 0) work_as(*found, groups, work, output.get());
   const auto ended = open_pidfd(child).and_then([&](const Fd& pidfd) { return wait_for_end(pidfd, limit); });
   if (!ended || !*ended) ::kill(child, SIGKILL);
   int status = 0;
   if (::waitpid(child, &status, 0) != child || status != 0)
-    return tl::unexpected("the process that tried it as " + user + " has failed, or has taken too long");
-  return read_file("/proc/self/fd/" + std::to_string(output.get()), kLongestText).map_error(&SystemError::message);
+    return std::unexpected("the process that tried it as " + user + " has failed, or has taken too long");
+  return read_file("/proc/self/fd/" + std::to_string(output.get()), kLongestText)
+      .transform_error(&SystemError::message);
 }
 
 std::vector<gid_t> groups_of_process(pid_t pid) {

@@ -95,7 +95,7 @@ SystemResult<void> Cgroup::kill() const {
 
 SystemResult<bool> Cgroup::populated() const {
   const auto events = read_file(path_ + "/cgroup.events", kMaxProcFile);
-  if (!events) return tl::unexpected(events.error());
+  if (!events) return std::unexpected(events.error());
   return events->find("populated 1") != std::string::npos;
 }
 

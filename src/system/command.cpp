@@ -46,7 +46,7 @@ bool await_end(RunningCommand& running, std::chrono::steady_clock::time_point de
 bool names_an_error(std::string line) {
   std::ranges::transform(line, line.begin(), [](unsigned char letter) { return std::tolower(letter); });
   return std::ranges::any_of(std::array{"error:", "fatal:", "panic:"},
-                             [&](const char* word) { return line.find(word) != std::string::npos; });
+                             [&](const char* word) { return line.contains(word); });
 }
 
 }  // namespace
@@ -60,7 +60,7 @@ std::string CommandResult::reason() const {
     last = line.erase(line.find_last_not_of(" \t\r") + 1);
     if (!names_an_error(line)) continue;
     last_error = line;
-    if (line.find("background process terminated") == std::string::npos) last_cause = line;
+    if (!line.contains("background process terminated")) last_cause = line;
   }
   return !last_cause.empty() ? last_cause : !last_error.empty() ? last_error : last;
 }
@@ -74,7 +74,7 @@ SystemResult<CommandResult> run(Command command, std::chrono::milliseconds limit
   using Clock = std::chrono::steady_clock;
   constexpr std::chrono::seconds kSecond{1};
   auto running = RunningCommand::start(std::move(command));
-  if (!running) return tl::unexpected(running.error());
+  if (!running) return std::unexpected(running.error());
   for (const auto deadline = Clock::now() + limit; Clock::now() < deadline;) {
     if (await_end(*running, std::min(deadline, Clock::now() + kSecond))) return running->finish(false);
     if (watch) watch();
@@ -128,7 +128,7 @@ SystemResult<RunningCommand> RunningCommand::start(Command command) {
     if (!wanted.shows_errors) options.redirections.push_back({STDERR_FILENO, errors.get()});
   }
   auto child = spawn(options);
-  if (!child) return tl::unexpected(child.error());
+  if (!child) return std::unexpected(child.error());
   running.child_ = std::move(*child);
   if (!listen_to(running.news_, running.child_.pidfd)) return failed("wait for a process");
   return running;

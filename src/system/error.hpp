@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cerrno>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 
 namespace matriarch::system {
@@ -18,18 +18,18 @@ struct SystemError {
 };
 
 template <typename T>
-using SystemResult = tl::expected<T, SystemError>;
+using SystemResult = std::expected<T, SystemError>;
 
 // Takes errno as it stands at the call: nothing may come between the failed call and this one.
-inline tl::unexpected<SystemError> failed(std::string_view what, std::string_view name = {}) {
+inline std::unexpected<SystemError> failed(std::string_view what, std::string_view name = {}) {
   const int code = errno;
   SystemError error{.code = code, .what = std::string(what)};
   if (!name.empty()) error.what.append(" ").append(name);
-  return tl::unexpected(std::move(error));
+  return std::unexpected(std::move(error));
 }
 
-inline tl::unexpected<SystemError> failed_with(int code, std::string what) {
-  return tl::unexpected(SystemError{.code = code, .what = std::move(what)});
+inline std::unexpected<SystemError> failed_with(int code, std::string what) {
+  return std::unexpected(SystemError{.code = code, .what = std::move(what)});
 }
 
 }  // namespace matriarch::system

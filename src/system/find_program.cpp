@@ -8,8 +8,7 @@
 namespace matriarch::system {
 
 std::optional<std::string> find_program(const std::string& name, const std::string& path) {
-  if (name.find('/') != std::string::npos)
-    return ::access(name.c_str(), X_OK) == 0 ? std::optional(name) : std::nullopt;
+  if (name.contains('/')) return ::access(name.c_str(), X_OK) == 0 ? std::optional(name) : std::nullopt;
   std::istringstream directories(path);
   for (std::string place; std::getline(directories, place, ':');) {
     if (!place.empty() && ::access(place.append("/").append(name).c_str(), X_OK) == 0) return place;

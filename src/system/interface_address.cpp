@@ -146,7 +146,7 @@ SystemResult<InterfaceAddress> InterfaceAddress::parse(std::string_view address,
   InterfaceAddress parsed;
   const std::string host(address.substr(0, address.find('/')));
   const std::string_view length = beyond(address, host.size() + 1);
-  parsed.family_ = host.find(':') == std::string::npos ? AF_INET : AF_INET6;
+  parsed.family_ = !host.contains(':') ? AF_INET : AF_INET6;
   const auto [end, error] = std::from_chars(length.begin(), length.end(), parsed.prefix_);
   const bool has_length = error == std::errc{} && end == length.end() && parsed.prefix_ <= 8 * parsed.bytes().size();
   if (!has_length || ::inet_pton(parsed.family_, host.c_str(), parsed.bytes_.data()) != 1)
@@ -169,10 +169,10 @@ SystemResult<unsigned> InterfaceAddress::index() const {
 SystemResult<void> InterfaceAddress::change(std::uint16_t type, std::uint16_t flags,
                                             const std::string& attributes) const {
   const auto interface = index();
-  if (!interface) return tl::unexpected(interface.error());
+  if (!interface) return std::unexpected(interface.error());
   const ifaddrmsg which{.ifa_family = family_, .ifa_prefixlen = prefix_, .ifa_index = *interface};
   const auto done = ask_kernel(type, flags | NLM_F_ACK, as_bytes(which) + attribute(IFA_LOCAL, bytes()) + attributes);
-  if (!done) return tl::unexpected(done.error());
+  if (!done) return std::unexpected(done.error());
   return {};
 }
 
@@ -197,7 +197,7 @@ SystemResult<void> InterfaceAddress::spare_other_addresses() const {
   if (family_ != AF_INET) return {};
   if (read_file("/proc/sys/net/ipv4/conf/" + interface_ + "/promote_secondaries", 16).value_or("") == "1\n") return {};
   const auto interface = index();
-  if (!interface) return tl::unexpected(interface.error());
+  if (!interface) return std::unexpected(interface.error());
   const auto setting =
       attribute(IFLA_INET_CONF, attribute(IPV4_DEVCONF_PROMOTE_SECONDARIES, as_bytes(std::uint32_t{1})));
   const ifinfomsg link{.ifi_index = static_cast<int>(*interface)};
@@ -209,7 +209,7 @@ SystemResult<void> InterfaceAddress::spare_other_addresses() const {
 
 SystemResult<bool> InterfaceAddress::outlives(std::chrono::seconds life) const {
   const auto all = ask_kernel(RTM_GETADDR, NLM_F_DUMP, as_bytes(ifaddrmsg{.ifa_family = family_}));
-  if (!all) return tl::unexpected(all.error());
+  if (!all) return std::unexpected(all.error());
   return std::any_of(all->begin(), all->end(), [&](const std::string& one) {
     const auto attributes = beyond(one, sizeof(ifaddrmsg));
     return attribute_in(attributes, family_ == AF_INET ? IFA_LOCAL : IFA_ADDRESS) == bytes() &&
@@ -220,7 +220,7 @@ SystemResult<bool> InterfaceAddress::outlives(std::chrono::seconds life) const {
 // The kernel asks, once it has forgotten what it knew.
 SystemResult<bool> InterfaceAddress::is_answered(std::chrono::milliseconds patience) const {
   const auto interface = index();
-  if (!interface) return tl::unexpected(interface.error());
+  if (!interface) return std::unexpected(interface.error());
   const auto neighbour = [&](std::uint8_t flags) {
     return as_bytes(ndmsg{.ndm_family = family_, .ndm_ifindex = static_cast<int>(*interface), .ndm_flags = flags}) +
            attribute(NDA_DST, bytes());
@@ -228,10 +228,10 @@ SystemResult<bool> InterfaceAddress::is_answered(std::chrono::milliseconds patie
   auto done = ask_kernel(RTM_DELNEIGH, NLM_F_ACK, neighbour(0));
   if (done || done.error().code == ENOENT)
     done = ask_kernel(RTM_NEWNEIGH, NLM_F_ACK | NLM_F_CREATE, neighbour(NTF_USE));
-  if (!done) return tl::unexpected(done.error());
+  if (!done) return std::unexpected(done.error());
   std::this_thread::sleep_for(patience);
   const auto all = ask_kernel(RTM_GETNEIGH, NLM_F_DUMP, as_bytes(ndmsg{.ndm_family = family_}));
-  if (!all) return tl::unexpected(all.error());
+  if (!all) return std::unexpected(all.error());
   return std::any_of(all->begin(), all->end(), [&](const std::string& one) {
     return attribute_in(beyond(one, sizeof(ndmsg)), NDA_DST) == bytes() &&
            (from_bytes<ndmsg>(one).ndm_state & NUD_REACHABLE) != 0;
@@ -240,7 +240,7 @@ SystemResult<bool> InterfaceAddress::is_answered(std::chrono::milliseconds patie
 
 SystemResult<void> InterfaceAddress::announce() const {
   const auto interface = index();
-  if (!interface) return tl::unexpected(interface.error());
+  if (!interface) return std::unexpected(interface.error());
   const Fd any(::socket(family_, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   ifreq link{};
   interface_.copy(link.ifr_name, sizeof link.ifr_name - 1);

@@ -72,7 +72,7 @@ int copy_log(const std::string& file) {
 
 SystemResult<std::string> read_end_of_log(const std::string& file) {
   auto content = read_file(file, sizeof(Ring));
-  if (!content) return tl::unexpected(content.error());
+  if (!content) return std::unexpected(content.error());
   if (content->size() != sizeof(Ring)) return std::string();
   std::uint64_t written = 0;
   std::memcpy(&written, content->data(), sizeof written);

@@ -93,7 +93,7 @@ std::optional<ProcessStat> process_stat(pid_t pid) noexcept {
 
 SystemResult<std::vector<std::string>> process_arguments(pid_t pid) {
   const auto content = read_file(proc_path(pid, "cmdline").data(), kMaxArguments);
-  if (!content) return tl::unexpected(content.error());
+  if (!content) return std::unexpected(content.error());
   std::vector<std::string> arguments;
   std::string_view rest = *content;
   while (!rest.empty()) {

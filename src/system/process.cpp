@@ -206,7 +206,7 @@ SystemResult<Child> spawn(const SpawnOptions& options) {
   if (!pidfd) {
     ::kill(pid, SIGKILL);
     reap_now(pid);
-    return tl::unexpected(pidfd.error());
+    return std::unexpected(pidfd.error());
   }
   if (!options.await_exec) return Child{.pid = pid, .pidfd = std::move(*pidfd)};
   if (const auto failure = read_report(from_child)) {

@@ -62,7 +62,7 @@ SystemResult<std::pair<Fd, Fd>> seqpacket_pair(bool nonblocking) {
 
 SystemResult<Fd> listen_seqpacket(const std::string& path, mode_t mode, bool nonblocking) {
   const auto address = address_of(path);
-  if (!address) return tl::unexpected(address.error());
+  if (!address) return std::unexpected(address.error());
   Fd fd(::socket(AF_UNIX, socket_type(nonblocking), 0));
   if (!fd) return failed("make a socket for", path);
   if (is_stale(*address)) ::unlink(path.c_str());
@@ -82,7 +82,7 @@ SystemResult<Fd> accept_seqpacket(const Fd& listener, bool nonblocking) {
 
 SystemResult<Fd> connect_seqpacket(const std::string& path, bool nonblocking) {
   const auto address = address_of(path);
-  if (!address) return tl::unexpected(address.error());
+  if (!address) return std::unexpected(address.error());
   Fd fd(::socket(AF_UNIX, socket_type(nonblocking), 0));
   if (!fd) return failed("make a socket for", path);
   if (::connect(fd.get(), generic(*address), sizeof *address) != 0) return failed("connect to", path);

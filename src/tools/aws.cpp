@@ -32,7 +32,7 @@ asio::awaitable<Ec2Result<void>> tag(Ec2& api, std::vector<std::string> resource
     parameters.emplace_back(fmt::format("Tag.{}.Value", i + 1), tags[i].second);
   }
   const auto answer = co_await api.call("CreateTags", std::move(parameters));
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   co_return Ec2Result<void>();
 }
 
@@ -41,9 +41,9 @@ asio::awaitable<Ec2Result<void>> tag_volumes(Ec2& api, std::string instance, Tag
   of_instance.emplace_back("Filter.1.Name", "attachment.instance-id");
   of_instance.emplace_back("Filter.1.Value.1", instance);
   const auto answer = co_await api.call("DescribeVolumes", std::move(of_instance));
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   auto volumes = volumes_in(*answer);
-  if (!volumes) co_return tl::unexpected(volumes.error());
+  if (!volumes) co_return std::unexpected(volumes.error());
   if (volumes->empty()) co_return Ec2Result<void>();
   co_return co_await tag(api, std::move(*volumes), std::move(tags));
 }

@@ -21,8 +21,8 @@ std::optional<model::Lsn> start_position(std::string_view segment, std::uint64_t
 
 model::Result<Backup, ListFault> parse_wal_e_list(std::string_view output) {
   const auto lines = postgres::lines_of(output);
-  if (lines.empty()) return tl::unexpected(ListFault::kUnreadable);
-  if (lines.size() != 2) return tl::unexpected(ListFault::kNotOne);
+  if (lines.empty()) return std::unexpected(ListFault::kUnreadable);
+  if (lines.size() != 2) return std::unexpected(ListFault::kNotOne);
   const auto names = postgres::split(lines[0], '\t'), values = postgres::split(lines[1], '\t');
   const auto value_of = [&](std::string_view name) {
     const auto column = static_cast<std::size_t>(std::find(names.begin(), names.end(), name) - names.begin());
@@ -31,23 +31,23 @@ model::Result<Backup, ListFault> parse_wal_e_list(std::string_view output) {
   const auto size = postgres::to_number<std::uint64_t>(value_of("expanded_size_bytes"));
   const auto offset = postgres::to_number<std::uint64_t>(value_of("wal_segment_offset_backup_start"));
   const auto start = start_position(value_of("wal_segment_backup_start"), offset.value_or(0));
-  if (!size || !offset || !start) return tl::unexpected(ListFault::kUnreadable);
+  if (!size || !offset || !start) return std::unexpected(ListFault::kUnreadable);
   return Backup{.size = *size, .start = *start};
 }
 
 model::Result<Backup, ListFault> parse_wal_g_list(std::string_view output) {
   const auto document = model::read_json(output, 64u << 20);
-  if (!document || !document->is_array()) return tl::unexpected(ListFault::kUnreadable);
+  if (!document || !document->is_array()) return std::unexpected(ListFault::kUnreadable);
   const boost::json::object* newest = nullptr;
   for (const auto& entry : document->get_array()) {
-    if (!entry.is_object()) return tl::unexpected(ListFault::kUnreadable);
+    if (!entry.is_object()) return std::unexpected(ListFault::kUnreadable);
     const auto& backup = entry.get_object();
     // Moments in UTC compare as texts.
     if (newest == nullptr || model::text_at(backup, "finish_time") >= model::text_at(*newest, "finish_time")) newest = &backup;
   }
-  if (newest == nullptr) return tl::unexpected(ListFault::kNotOne);
+  if (newest == nullptr) return std::unexpected(ListFault::kNotOne);
   const auto size = model::field_at<std::optional<std::uint64_t>>(*newest, "uncompressed_size"), start = model::field_at<std::optional<std::uint64_t>>(*newest, "start_lsn");
-  if (!size || !start) return tl::unexpected(ListFault::kUnreadable);
+  if (!size || !start) return std::unexpected(ListFault::kUnreadable);
   return Backup{.size = *size, .start = {*start}};
 }
 

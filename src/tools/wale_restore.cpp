@@ -69,13 +69,13 @@ class Restore {
     const auto list = system::run({.argv = argv, .shows_errors = true, .most_output = kLongestList, .shares_terminal = true}, kListLimit);
     if (const std::string failure = failure_of(list); !failure.empty()) {
       log_.error(fmt::format("could not list the backups: {} {}", argv[2], failure));
-      return tl::unexpected(kTryLater);
+      return std::unexpected(kTryLater);
     }
     const auto backup = is_wal_g_ ? parse_wal_g_list(list->output) : parse_wal_e_list(list->output);
     if (backup) return *backup;
     const bool is_empty = backup.error() == ListFault::kNotOne;
     log_.error(is_empty ? "there is not exactly one newest backup" : "the list of backups cannot be understood");
-    return tl::unexpected(is_empty ? kUseAnotherMethod : kTryLater);
+    return std::unexpected(is_empty ? kUseAnotherMethod : kTryLater);
   }
 
   // Nothing when the leader cannot be asked and has to be.
@@ -92,18 +92,18 @@ class Restore {
 
   static boost::asio::awaitable<model::Result<model::Lsn, std::string>> ask_position(std::string connstring) {
     auto conninfo = postgres::parse_conninfo(connstring);
-    if (!conninfo) co_return tl::unexpected(std::string("the connection string cannot be read"));
+    if (!conninfo) co_return std::unexpected(std::string("the connection string cannot be read"));
     (*conninfo)["options"] = postgres::session_options({});
     const auto deadline = postgres::deadline_in(kQueryLimit);
     const auto connection = co_await postgres::Connection::open(*conninfo, deadline);
-    if (!connection) co_return tl::unexpected(connection.error().what);
+    if (!connection) co_return std::unexpected(connection.error().what);
     const std::string sql =
         "SELECT CASE WHEN pg_catalog.pg_is_in_recovery() THEN GREATEST(pg_catalog.pg_last_wal_receive_lsn(), pg_catalog.pg_last_wal_replay_lsn())"
         " ELSE pg_catalog.pg_current_wal_lsn() END";
     const auto rows = co_await (*connection)->query(sql, deadline);
-    if (!rows) co_return tl::unexpected(rows.error().what);
+    if (!rows) co_return std::unexpected(rows.error().what);
     const auto position = rows->empty() ? std::nullopt : model::parse_lsn(rows->front().front().value_or(""));
-    if (!position) co_return tl::unexpected(std::string("the server knows none"));
+    if (!position) co_return std::unexpected(std::string("the server knows none"));
     co_return *position;
   }
 

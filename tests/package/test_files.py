@@ -5,9 +5,9 @@ import pytest
 from base_system import PROJECT, output, run
 
 PACKAGES = PROJECT / "build/packages"
-# What RHEL 9.0 has, the oldest system that is promised. glibc needs libgcc_s itself.
-LIBRARIES = {"libc.so.6", "libm.so.6", "ld-linux-x86-64.so.2", "ld-linux-aarch64.so.1", "libgcc_s.so.1", "libssl.so.3", "libcrypto.so.3", "libpq.so.5"}
-NEWEST = {"GLIBC": (2, 34), "GCC": (7, 0, 0), "OPENSSL": (3, 0, 0)}
+# What RHEL 9.0 has, the oldest system that is promised.
+LIBRARIES = {"libc.so.6", "libm.so.6", "ld-linux-x86-64.so.2", "ld-linux-aarch64.so.1", "libssl.so.3", "libcrypto.so.3", "libpq.so.5"}
+NEWEST = {"GLIBC": (2, 34), "OPENSSL": (3, 0, 0)}
 
 
 @pytest.fixture(scope="module", params=[("amd64", "x86_64", "X86-64"), pytest.param(("arm64", "aarch64", "AArch64"), marks=pytest.mark.arm64)], ids=("amd64", "arm64"))
@@ -56,7 +56,7 @@ def test_all_formats_hold_the_libraries_and_their_source(architecture, trees):
 def test_the_program_needs_only_glibc_2_34_openssl_3_and_libpq(trees):
     said = output("readelf", "--dynamic", "--version-info", "--wide", trees[0] / "bin/matriarch")
     assert {"libpq.so.5"} < set(re.findall(r"Shared library: \[(.*)\]", said)) <= LIBRARIES
-    assert "RUNPATH" not in said
+    assert "RUNPATH" not in said and "RPATH" not in said
     versions = re.findall(r"Name: (\S+)", said)
     assert "GLIBC_2.34" in versions
     for name, _, number in (version.partition("_") for version in versions):

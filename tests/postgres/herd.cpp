@@ -96,7 +96,7 @@ Member::~Member() {
   instance_.reset();
   if (pid > 0) {
     const auto stat = system::process_stat(pid);
-    if (stat) loop_.run(kill_server({pid, stat->start_ticks}, std::filesystem::weakly_canonical(data()).string(), deadline_in(5s)));
+    if (stat) (void)loop_.run(kill_server({pid, stat->start_ticks}, std::filesystem::weakly_canonical(data()).string(), deadline_in(5s)));
   }
   loop_.io.restart();
   loop_.io.poll();
@@ -138,7 +138,7 @@ namespace {
 boost::asio::awaitable<QueryResult<Rows>> ask(Conninfo conninfo, std::string statement, std::chrono::milliseconds limit) {
   const Deadline deadline = deadline_in(limit);
   auto connection = co_await Connection::open(std::move(conninfo), deadline);
-  if (!connection) co_return tl::unexpected(connection.error());
+  if (!connection) co_return std::unexpected(connection.error());
   co_return co_await (*connection)->query(std::move(statement), deadline);
 }
 std::string first_value(const Rows& rows) {

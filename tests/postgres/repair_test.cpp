@@ -67,7 +67,7 @@ class Repair : public ::testing::Test {
   }
 
   static ino_t inode(const std::string& path) {
-    struct stat file {};
+    struct stat file{};
     return ::stat(path.c_str(), &file) == 0 ? file.st_ino : 0;
   }
   std::string archive() const { return directory.path() + "/archive"; }

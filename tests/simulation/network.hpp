@@ -74,7 +74,6 @@ template <typename R>
 boost::asio::awaitable<std::optional<R>> call(Network& network, SimClock& clock, NodeId from, NodeId to, Milliseconds timeout, Serve<R> serve) {
   World& world = clock.world();
   const Instant deadline = clock.true_time_of(clock.now() + timeout);
-  // Named: GCC 12 destroys a temporary with state in an awaited call twice.
   auto start = [&network, &world, from, to, deadline, owner = clock.owner(), serve = std::move(serve)](std::function<void(std::optional<R>)> complete) {
     world.at(deadline, owner, [complete] { complete(std::nullopt); });
     send_request<R>(network, world, from, to, serve, complete);

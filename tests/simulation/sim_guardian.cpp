@@ -133,9 +133,9 @@ asio::awaitable<model::Result<void, ports::GuardianError>> GuardianPort::arm(std
   write(page_.lease, lease);
   co_await clock_.sleep_until(clock_.now() + Milliseconds(1));
   auto* process = process_();
-  if (!process) co_return tl::unexpected(ports::GuardianError{"no guardian"});
+  if (!process) co_return std::unexpected(ports::GuardianError{"no guardian"});
   process->look();
-  if (process->state().fence.armed_term != term) co_return tl::unexpected(ports::GuardianError{"not acknowledged"});
+  if (process->state().fence.armed_term != term) co_return std::unexpected(ports::GuardianError{"not acknowledged"});
   co_return model::Result<void, ports::GuardianError>{};
 }
 

@@ -99,7 +99,7 @@ struct Work {
   Work(SimMember& on, const json::object& request)
       : member(on), order(decode<ImportOrder>(request.at("arguments").as_object())) {}
 
-  bool has_bug(bool OperationBugs::*bug) const { return bugs != nullptr && bugs->*bug; }
+  bool has_bug(bool OperationBugs::* bug) const { return bugs != nullptr && bugs->*bug; }
 
   boost::asio::awaitable<void> pause() {
     Random& random = member.stage.world.random();
@@ -233,7 +233,7 @@ Done turn_replication(SimMember& member, json::object request) {
   co_return json::object();
 }
 
-template <bool SideData::*kWhat>
+template <bool SideData::* kWhat>
 Done end_on_both_sides(SimMember& member, json::object request) {
   Work work(member, request);
   const Change end = [](SideData& side) { side.*kWhat = false; };

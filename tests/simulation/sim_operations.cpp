@@ -30,19 +30,19 @@ class SimDriverWorld final : public operations::ServicesWithStore {
   bool is_agent() const override { return true; }
   ports::Store& store() override { return process_.store; }
   model::Result<ports::Store*, std::string> next_store() override {
-    return tl::unexpected(std::string("no move is simulated"));
+    return std::unexpected(std::string("no move is simulated"));
   }
   std::string random_id() override {
     return fmt::format("{:x}", stage_.world.random().between(1ULL << 60U, 1ULL << 61U));
   }
   model::Result<std::string, std::string> make_password() override {
-    return tl::unexpected(std::string("no rotation is simulated"));
+    return std::unexpected(std::string("no rotation is simulated"));
   }
 
   Answered call(std::string api_url, operations::Call call) override {
     const std::size_t host = api_url.find("//") + 2;
     const NodeId to = names_of(stage_).node_of(api_url.substr(host, api_url.find(':', host) - host));
-    if (to < 0) co_return tl::unexpected(std::string("bad api_url"));
+    if (to < 0) co_return std::unexpected(std::string("bad api_url"));
     SimNode& peer = *stage_.nodes[static_cast<std::size_t>(to)];
     Serve<Answer> serve = [&peer, call](const std::function<void(Answer)>& answer) {
       if (SimMember* member = peer.member())
@@ -59,7 +59,7 @@ class SimDriverWorld final : public operations::ServicesWithStore {
     const Milliseconds patience = std::min(call.timeout, Milliseconds(15'000));
     auto answer =
         co_await simulation::call<Answer>(stage_.network, process_.clock, node_, to, patience, std::move(serve));
-    if (!answer || answer->status == 0) co_return tl::unexpected(answer ? answer->body : "no answer");
+    if (!answer || answer->status == 0) co_return std::unexpected(answer ? answer->body : "no answer");
     co_return std::move(*answer);
   }
 

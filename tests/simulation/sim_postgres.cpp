@@ -16,8 +16,8 @@ using ports::PostgresError;
 using ports::PostgresResult;
 
 namespace {
-tl::unexpected<PostgresError> failed(std::string what, bool impossible = false, bool still_starting = false) {
-  return tl::unexpected(PostgresError{std::move(what), impossible, still_starting});
+std::unexpected<PostgresError> failed(std::string what, bool impossible = false, bool still_starting = false) {
+  return std::unexpected(PostgresError{std::move(what), impossible, still_starting});
 }
 constexpr Milliseconds kPoll{20};
 }  // namespace
@@ -425,7 +425,7 @@ asio::awaitable<PostgresResult<void>> SimPostgres::restart(std::optional<Millise
   if (standby) upstream = instance().disk().upstream;
   ports::StopRequest request;
   auto stopped = co_await stop(std::move(request));
-  if (!stopped) co_return tl::unexpected(stopped.error());
+  if (!stopped) co_return std::unexpected(stopped.error());
   const auto role = seen_->role;
   co_return co_await start(role, upstream, timeout);
 }
@@ -461,7 +461,7 @@ asio::awaitable<PostgresResult<void>> SimPostgres::promote(model::Timeline timel
     co_return PostgresResult<void>{};
   }
   if (out) co_return failed("it ended while it was being promoted");
-  co_return tl::unexpected(ports::PostgresError{.what = "the promotion is not finished", .still_starting = true});
+  co_return std::unexpected(ports::PostgresError{.what = "the promotion is not finished", .still_starting = true});
 }
 
 bool SimPostgres::is_blocked_by_a_dead_process() const {

@@ -42,7 +42,7 @@ agent::MakeSettings settings_maker(SimNode& node, std::shared_ptr<const model::S
     if (reread) made->tags.custom = node.tags();
     if (document) {
       auto accepted = settings::accept_dynamic(*document, settings::TimingLimits::kEmbedded);
-      if (!accepted) return tl::unexpected(settings::to_text(accepted.error().front()));
+      if (!accepted) return std::unexpected(settings::to_text(accepted.error().front()));
       made->dynamic = accepted->settings;
       node.cached_configuration() = std::move(*document);
       made->tags.custom = node.tags();

@@ -17,8 +17,8 @@ std::uint64_t last_checkpoint(std::uint64_t lsn) {
   return lsn - lsn % kBetweenCheckpoints;
 }
 
-tl::unexpected<ports::PostgresError> not_copied(std::string what) {
-  return tl::unexpected(ports::PostgresError{.what = std::move(what)});
+std::unexpected<ports::PostgresError> not_copied(std::string what) {
+  return std::unexpected(ports::PostgresError{.what = std::move(what)});
 }
 
 }  // namespace
@@ -123,7 +123,7 @@ asio::awaitable<PostgresResult<void>> SimPostgres::copy_logical_slots(ports::Sou
   const auto upstream = instance().disk().upstream;
   ports::StopRequest request;
   auto stopped = co_await stop(std::move(request));
-  if (!stopped) co_return tl::unexpected(stopped.error());
+  if (!stopped) co_return std::unexpected(stopped.error());
   instance().disk().slots.merge(copies);
   auto node = std::make_shared<model::PostgresNode>(*seen_);
   node->slots_to_copy.clear();

@@ -29,7 +29,7 @@ Compare at_revision(std::string_view key, model::Revision revision) {
 Compare has_value(std::string_view key, std::string value) {
   return {.target = Compare::Target::kValue, .keys = {.key = std::string(key)}, .value = std::move(value)};
 }
-tl::unexpected<StoreError> error(StoreFailure failure, std::string what) { return tl::unexpected(StoreError{failure, std::move(what)}); }
+std::unexpected<StoreError> error(StoreFailure failure, std::string what) { return std::unexpected(StoreError{failure, std::move(what)}); }
 
 }  // namespace
 
@@ -106,7 +106,7 @@ asio::awaitable<StoreResult<std::shared_ptr<const model::Cluster>>> SimStore::re
   if (connection_.bugs().stale_reads && view_) co_return view_;
   const Instant began = connection_.clock().world().now();
   auto state = co_await connection_.read(timeout);
-  if (!state) co_return tl::unexpected(state.error());
+  if (!state) co_return std::unexpected(state.error());
   last_read_began_ = std::max(last_read_began_, began);  // an older answer that comes late takes nothing back
   deliver(state->cluster);
   co_return view_;
@@ -127,7 +127,7 @@ asio::awaitable<StoreResult<model::Revision>> SimStore::write(machine::Transacti
   auto applied = co_await connection_.propose(std::move(body), timeout);
   if (!applied) {
     if (connection_.bugs().unknown_is_success && applied.error().failure == StoreFailure::kUnknown) co_return model::Revision{0};
-    co_return tl::unexpected(applied.error());
+    co_return std::unexpected(applied.error());
   }
   if (!applied->outcome.answer) co_return error(StoreFailure::kRejected, machine::to_string(applied->outcome.answer.error()));
   const auto* done = std::get_if<machine::TransactionOutcome>(&*applied->outcome.answer);
@@ -203,7 +203,7 @@ asio::awaitable<StoreResult<model::Revision>> SimStore::write_ledger(model::Ledg
 // As store/record_store.cpp.
 asio::awaitable<StoreResult<model::Revision>> SimStore::begin_anew(std::string system_id, Milliseconds timeout) {
   const auto before = co_await read(timeout);
-  if (!before) co_return tl::unexpected(before.error());
+  if (!before) co_return std::unexpected(before.error());
   std::vector<machine::Transaction> changes;
   if (!(*before)->sync.revision.absent()) changes.push_back({.compare = {at_revision(layout::kSync, (*before)->sync.revision)}, .success = {put(layout::kSync, layout::write_sync({}, {}, 0, 0, {}))}});
   for (const std::string_view key : {layout::kStatus, layout::kHistory, layout::kFailover, layout::kFailsafe}) changes.push_back({.success = {erase(key)}});
@@ -216,7 +216,7 @@ asio::awaitable<StoreResult<model::Revision>> SimStore::begin_anew(std::string s
 asio::awaitable<StoreResult<void>> SimStore::delete_cluster(Milliseconds timeout) {
   machine::Transaction transaction{.success = {{.what = machine::DeleteRequest{.keys = {.key = std::string(1, '\0'), .end = std::string(1, '\0')}}}}};
   auto written = co_await write(std::move(transaction), timeout);
-  if (!written) co_return tl::unexpected(written.error());
+  if (!written) co_return std::unexpected(written.error());
   co_return StoreResult<void>{};
 }
 
@@ -226,7 +226,7 @@ asio::awaitable<StoreResult<ports::SessionGrant>> SimLeaseStore::open_session(Mi
   const auto id = static_cast<std::int64_t>(connection_.clock().world().random().between(1, 1ull << 62));
   machine::Body body = machine::GrantLease{.id = id, .ttl_ms = ttl.count()};
   auto applied = co_await connection_.propose(std::move(body), timeout);
-  if (!applied) co_return tl::unexpected(applied.error());
+  if (!applied) co_return std::unexpected(applied.error());
   if (!applied->outcome.answer) co_return error(StoreFailure::kRejected, machine::to_string(applied->outcome.answer.error()));
   co_return ports::SessionGrant{.session = {id}, .ttl_granted = ttl};
 }
@@ -237,14 +237,14 @@ asio::awaitable<StoreResult<ports::SessionGrant>> SimLeaseStore::renew(model::Se
   auto applied = co_await connection_.propose(std::move(body), timeout);
   const auto* known = connection_.raft().machine().find_lease(session.value);
   if (!applied && connection_.bugs().unknown_is_success && known) co_return ports::SessionGrant{.session = session, .ttl_granted = Milliseconds(known->ttl_ms)};
-  if (!applied) co_return tl::unexpected(applied.error());
+  if (!applied) co_return std::unexpected(applied.error());
   if (!applied->outcome.answer) co_return error(StoreFailure::kLost, "the session is gone");
   const auto* kept = std::get_if<machine::KeptAlive>(&*applied->outcome.answer);
   const auto* lease = kept ? &kept->lease : std::get_if<machine::LeaseOutcome>(&*applied->outcome.answer);
   const bool has_leader = kept && std::find(kept->keys.begin(), kept->keys.end(), layout::kLeader) != kept->keys.end();
   if (holding && !has_leader) {
     auto state = co_await connection_.read(timeout);
-    if (!state) co_return tl::unexpected(state.error());
+    if (!state) co_return std::unexpected(state.error());
     if (!state->leader || state->leader->value != me.text || state->leader->lease != session.value) {
       co_return error(StoreFailure::kLost, "the leader key is not ours");
     }
@@ -263,11 +263,11 @@ asio::awaitable<StoreResult<model::Revision>> SimLeaseStore::acquire(model::Sess
   machine::Body body = std::move(transaction);
   auto applied = co_await connection_.propose(std::move(body), timeout);
   if (!applied) {
-    if (applied.error().failure != StoreFailure::kUnknown) co_return tl::unexpected(applied.error());
+    if (applied.error().failure != StoreFailure::kUnknown) co_return std::unexpected(applied.error());
     if (connection_.bugs().unknown_is_success) co_return model::Revision{connection_.raft().machine().revision()};
     // The answer was lost: the store is asked whose key it is.
     auto state = co_await connection_.read(timeout);
-    if (!state) co_return tl::unexpected(applied.error());
+    if (!state) co_return std::unexpected(applied.error());
     if (state->leader && state->leader->value == me.text && state->leader->lease == session.value) {
       co_return model::Revision{state->leader->mod_revision};
     }
@@ -282,14 +282,14 @@ asio::awaitable<StoreResult<model::Revision>> SimLeaseStore::acquire(model::Sess
 
 asio::awaitable<StoreResult<model::Revision>> SimLeaseStore::take_over_own(model::SessionToken session, model::MemberName me, Milliseconds timeout) {
   auto state = co_await connection_.read(timeout);
-  if (!state) co_return tl::unexpected(state.error());
+  if (!state) co_return std::unexpected(state.error());
   if (!state->leader || state->leader->value != me.text) co_return error(StoreFailure::kConflict, "the leader key is not ours, or a guard moved");
   if (state->leader->lease == session.value) co_return model::Revision{state->leader->mod_revision};
   machine::Transaction transaction{.compare = {has_value(layout::kLeader, me.text), at_revision(layout::kLeader, {state->leader->mod_revision})},
                                    .success = {put(layout::kLeader, me.text, session.value)}};
   machine::Body body = std::move(transaction);
   auto applied = co_await connection_.propose(std::move(body), timeout);
-  if (!applied) co_return tl::unexpected(applied.error());
+  if (!applied) co_return std::unexpected(applied.error());
   if (!applied->outcome.answer) co_return error(StoreFailure::kLost, machine::to_string(applied->outcome.answer.error()));
   const auto* done = std::get_if<machine::TransactionOutcome>(&*applied->outcome.answer);
   if (!done || !done->succeeded) co_return error(StoreFailure::kConflict, "the leader key is not ours");
@@ -298,20 +298,20 @@ asio::awaitable<StoreResult<model::Revision>> SimLeaseStore::take_over_own(model
 
 asio::awaitable<StoreResult<void>> SimLeaseStore::release(model::MemberName me, Milliseconds timeout) {
   auto state = co_await connection_.read(timeout);
-  if (!state) co_return tl::unexpected(state.error());
+  if (!state) co_return std::unexpected(state.error());
   if (!state->leader || state->leader->value != me.text) co_return StoreResult<void>{};
   machine::Transaction transaction{.compare = {has_value(layout::kLeader, me.text), at_revision(layout::kLeader, {state->leader->mod_revision})},
                                    .success = {erase(layout::kLeader)}};
   machine::Body body = std::move(transaction);
   auto applied = co_await connection_.propose(std::move(body), timeout);
-  if (!applied) co_return tl::unexpected(applied.error());
+  if (!applied) co_return std::unexpected(applied.error());
   co_return StoreResult<void>{};
 }
 
 asio::awaitable<StoreResult<void>> SimLeaseStore::close_session(model::SessionToken session, Milliseconds timeout) {
   machine::Body body = machine::RevokeLease{.id = session.value};
   auto applied = co_await connection_.propose(std::move(body), timeout);
-  if (!applied) co_return tl::unexpected(applied.error());
+  if (!applied) co_return std::unexpected(applied.error());
   co_return StoreResult<void>{};
 }
 

@@ -40,7 +40,7 @@ void Story::begin(const std::string& settings) {
   const boost::json::object changes = boost::json::parse(settings).as_object();
   for (const auto& change : changes) modes.dynamic[change.key()] = change.value();
   modes.has_watchdogs = modes.needs_watchdog = modes.dynamic.erase("watchdog") > 0;
-  modes.takes_over = settings.find("takeover") != std::string::npos;
+  modes.takes_over = settings.contains("takeover");
   modes.replays_slowly = modes.dynamic.erase("slow_replay") > 0;
   modes.spares_wal = modes.dynamic.erase("own_network_for_wal") > 0;
   for (std::uint64_t seed = first_seed_; seed < first_seed_ + 100; ++seed) {
@@ -135,10 +135,7 @@ void Story::strike(const std::string& event, SimNode& node) {
          ask({.kind = Kind::kWriteFailover,
               .body = {{"leader", scene.raft.cluster()->leader.value().name.text}, {"member", node.name()}}});
        }},
-      {"failover-to",
-       [&] {
-         ask({.kind = Kind::kWriteFailover, .body = {{"member", node.name()}}});
-       }},
+      {"failover-to", [&] { ask({.kind = Kind::kWriteFailover, .body = {{"member", node.name()}}}); }},
   };
   if (!events.contains(event)) throw std::runtime_error("no such event: " + event);
   events.at(event)();

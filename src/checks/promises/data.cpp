@@ -105,7 +105,7 @@ std::optional<std::string> commits_may_be_lost(const Look& look) {
   if (!look.dynamic.synchronous()) return "asynchronous, so a failover loses all that the new primary has not received";
   if (const std::string commit = synchronous_commit_of(look.facts); commit == "local" || commit == "off")
     return fmt::format("synchronous_commit is {}: commits wait for no standby, and a failover may lose them", commit);
-  if (std::ranges::count(census_of_primary(look.facts).weak_commits, "every role") > 0)
+  if (std::ranges::contains(census_of_primary(look.facts).weak_commits, "every role"))
     return "by ALTER ROLE ALL, commits wait for no standby, and a failover may lose them";
   if (const std::string choice = choice_against_standbys(look); !choice.empty())
     return choice + ", so a power cut may lose commits";

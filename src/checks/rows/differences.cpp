@@ -25,7 +25,7 @@ std::string who_has_what(const ValueByMember& values) {
 
 // The members that may lead and tell this part of their inventory. One that never leads may differ on purpose.
 template <typename Part>
-std::vector<const MemberFacts*> possible_leaders(const Look& look, Part Inventory::*part) {
+std::vector<const MemberFacts*> possible_leaders(const Look& look, Part Inventory::* part) {
   std::vector<const MemberFacts*> members;
   for (const MemberFacts& member : look.facts.members) {
     if (member.live.inventory.*part && (look.facts.leads(member) || !member.stored.tags.nofailover()))
@@ -83,7 +83,7 @@ Findings api_logins_differ(const Look& look) {
   return finding_if(!which.empty(), "members have different logins for the API: " + which);
 }
 
-Findings things_differ(const Look& look, std::optional<Inventory::Versions> Inventory::*part, std::string_view what) {
+Findings things_differ(const Look& look, std::optional<Inventory::Versions> Inventory::* part, std::string_view what) {
   std::map<std::pair<std::string, std::string>, ValueByMember> things;
   for (const MemberFacts& member : look.facts.members) {
     const Inventory& told = member.live.inventory;

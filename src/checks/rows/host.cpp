@@ -21,7 +21,7 @@ Finding unexamined(const MemberFacts& member, std::string why) {
 
 // `trouble` returns the text of a finding, or an empty one.
 template <typename T>
-Find by_measurement(Measured<T> Measurements::*part,
+Find by_measurement(Measured<T> Measurements::* part,
                     std::string (*trouble)(const Look&, const MemberFacts&, const T&)) {
   return [=](const Look& look) {
     Findings all;
@@ -111,7 +111,7 @@ std::string hba_line_is_open(const Look&, const MemberFacts&, const HbaLine& lin
   const auto lets_in = [&](std::string_view how) {
     return fmt::format("lets {} in {} (pg_hba, line {})", is_anywhere ? "any address" : address, how, line.line);
   };
-  if (method == "trust" && line.options.find("clientcert=") == std::string::npos) return lets_in("without a password");
+  if (method == "trust" && !line.options.contains("clientcert=")) return lets_in("without a password");
   if (method == "password" && !is_encrypted) return lets_in("with a password in clear text");
   return is_anywhere && !is_encrypted ? lets_in("without TLS") : "";
 }

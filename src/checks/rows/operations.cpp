@@ -35,7 +35,7 @@ Findings held_without_operation(const Look& look) {
   return findings;
 }
 
-Find of_import(std::string OperationNote::*trouble) {
+Find of_import(std::string OperationNote::* trouble) {
   return with_store([trouble](const Look& look) {
     const OperationNote note = read_operation(look.facts.cluster.operation.document);
     return finding_if(note.is_under_way() && !(note.*trouble).empty(), note.*trouble);

@@ -6,8 +6,8 @@
 namespace matriarch::consensus::machine {
 namespace {
 
-using Checked = tl::expected<void, Refusal>;
-Checked refuse(Refusal refusal) { return tl::unexpected(refusal); }
+using Checked = std::expected<void, Refusal>;
+Checked refuse(Refusal refusal) { return std::unexpected(refusal); }
 
 Checked check_range(const KeyRange& range, const Limits& limits) {
   if (range.key.empty()) return refuse(Refusal::kEmptyKey);
@@ -58,7 +58,7 @@ struct Touched {
   }
 };
 
-using Touch = tl::expected<Touched, Refusal>;
+using Touch = std::expected<Touched, Refusal>;
 
 // A key may be written once, and not both written and deleted: all operations happen at one revision. The two
 // branches of a nested transaction exclude each other and may write the same keys.
@@ -76,7 +76,7 @@ Touch touched_by(const std::vector<Operation>& branch) {
     if (!other) return other;
     either->puts.merge(other->puts);
     for (const auto& key : either->puts) {
-      if (all.deletes_key(key) || !all.puts.insert(key).second) return tl::unexpected(Refusal::kDuplicateKey);
+      if (all.deletes_key(key) || !all.puts.insert(key).second) return std::unexpected(Refusal::kDuplicateKey);
     }
     all.deletes.insert(all.deletes.end(), either->deletes.begin(), either->deletes.end());
     all.deletes.insert(all.deletes.end(), other->deletes.begin(), other->deletes.end());
@@ -84,7 +84,7 @@ Touch touched_by(const std::vector<Operation>& branch) {
   for (const auto& operation : branch) {
     const auto* put = std::get_if<PutRequest>(&operation.what);
     if (put == nullptr) continue;
-    if (all.deletes_key(put->key) || !all.puts.insert(put->key).second) return tl::unexpected(Refusal::kDuplicateKey);
+    if (all.deletes_key(put->key) || !all.puts.insert(put->key).second) return std::unexpected(Refusal::kDuplicateKey);
   }
   return all;
 }

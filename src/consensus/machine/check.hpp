@@ -2,13 +2,13 @@
 // written twice.
 #pragma once
 
-#include <tl/expected.hpp>
+#include <expected>
 
 #include "consensus/machine/command.hpp"
 #include "consensus/machine/outcome.hpp"
 
 namespace matriarch::consensus::machine {
 
-tl::expected<void, Refusal> check_shape(const Transaction& transaction, const Limits& limits);
+std::expected<void, Refusal> check_shape(const Transaction& transaction, const Limits& limits);
 
 }  // namespace matriarch::consensus::machine

@@ -1,9 +1,9 @@
 // Commands and outcomes as bytes: what stands in the log and goes between nodes.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "consensus/machine/command.hpp"
 #include "consensus/machine/outcome.hpp"
@@ -19,10 +19,10 @@ enum class DecodeError {
 };
 
 std::string encode(const Command& command);
-tl::expected<Command, DecodeError> decode_command(std::string_view bytes);
+std::expected<Command, DecodeError> decode_command(std::string_view bytes);
 
 std::string encode(const Outcome& outcome);
-tl::expected<Outcome, DecodeError> decode_outcome(std::string_view bytes);
+std::expected<Outcome, DecodeError> decode_outcome(std::string_view bytes);
 std::size_t encoded_size(const Outcome& outcome);
 // Same content, comparing stored keys by value.
 bool equal(const Outcome& a, const Outcome& b);

@@ -187,7 +187,7 @@ void describe(Archive& archive, T& value) {
   archive.tag(refusal, static_cast<std::uint8_t>(Refusal::kNodeNotFound) + 1);
   if constexpr (Archive::kReads) {
     if (refusal != 0) {
-      value.answer = tl::unexpected(static_cast<Refusal>(refusal));
+      value.answer = std::unexpected(static_cast<Refusal>(refusal));
       return;
     }
     Answer answer;

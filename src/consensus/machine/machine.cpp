@@ -111,13 +111,13 @@ Applied Machine::apply(const Command& command) {
 
 // --- transactions ---------------------------------------------------------------------------------------------
 
-tl::expected<Answer, Refusal> Machine::carry_out(const Transaction& transaction, Applied& applied) {
-  if (auto sound = check_shape(transaction, limits_); !sound) return tl::unexpected(sound.error());
+std::expected<Answer, Refusal> Machine::carry_out(const Transaction& transaction, Applied& applied) {
+  if (auto sound = check_shape(transaction, limits_); !sound) return std::unexpected(sound.error());
   std::vector<bool> chosen;
   choose_branches(transaction, chosen);
   std::size_t next = 0;
   Demand demand;
-  if (auto allowed = check_branches(transaction, chosen, next, demand); !allowed) return tl::unexpected(allowed.error());
+  if (auto allowed = check_branches(transaction, chosen, next, demand); !allowed) return std::unexpected(allowed.error());
   Writing writing{.revision = revision_ + 1};
   next = 0;
   auto outcome = run(transaction, chosen, next, writing);
@@ -147,13 +147,13 @@ bool Machine::holds(const Compare& compare) const {
 }
 
 // Everything that could refuse the taken branches, before the first of them changes anything.
-tl::expected<void, Refusal> Machine::check_branches(const Transaction& transaction, const std::vector<bool>& chosen,
+std::expected<void, Refusal> Machine::check_branches(const Transaction& transaction, const std::vector<bool>& chosen,
                                                     std::size_t& next, Demand& demand) const {
   for (const auto& operation : chosen[next++] ? transaction.success : transaction.failure) {
     if (const auto* put = std::get_if<PutRequest>(&operation.what)) {
       const auto existing = find(put->key);
-      if ((put->ignore_value || put->ignore_lease) && !existing) return tl::unexpected(Refusal::kKeyNotFound);
-      if (put->lease != 0 && !leases_.contains(put->lease)) return tl::unexpected(Refusal::kLeaseNotFound);
+      if ((put->ignore_value || put->ignore_lease) && !existing) return std::unexpected(Refusal::kKeyNotFound);
+      if (put->lease != 0 && !leases_.contains(put->lease)) return std::unexpected(Refusal::kLeaseNotFound);
       const std::size_t before = existing ? size_of(*existing) : 0;
       const std::size_t after = put->ignore_value ? before : put->key.size() + put->value.size();
       if (!existing) ++demand.keys;
@@ -161,12 +161,12 @@ tl::expected<void, Refusal> Machine::check_branches(const Transaction& transacti
     } else if (const auto* nested = std::get_if<Transaction>(&operation.what)) {
       if (auto allowed = check_branches(*nested, chosen, next, demand); !allowed) return allowed;
     } else if (const auto* range = std::get_if<RangeRequest>(&operation.what)) {
-      if (range->revision > revision_) return tl::unexpected(Refusal::kFutureRevision);
-      if (range->revision != 0 && range->revision < revision_) return tl::unexpected(Refusal::kCompacted);
+      if (range->revision > revision_) return std::unexpected(Refusal::kFutureRevision);
+      if (range->revision != 0 && range->revision < revision_) return std::unexpected(Refusal::kCompacted);
     }
   }
-  if (demand.keys > 0 && keys_.size() + demand.keys > limits_.max_keys) return tl::unexpected(Refusal::kNoSpace);
-  if (demand.bytes > 0 && bytes_ + demand.bytes > limits_.max_bytes) return tl::unexpected(Refusal::kNoSpace);
+  if (demand.keys > 0 && keys_.size() + demand.keys > limits_.max_keys) return std::unexpected(Refusal::kNoSpace);
+  if (demand.bytes > 0 && bytes_ + demand.bytes > limits_.max_bytes) return std::unexpected(Refusal::kNoSpace);
   return {};
 }
 
@@ -244,20 +244,20 @@ void Machine::finish(Writing writing, Applied& applied) {
 
 // --- leases ---------------------------------------------------------------------------------------------------
 
-tl::expected<Answer, Refusal> Machine::carry_out(const GrantLease& grant, Applied& applied) {
+std::expected<Answer, Refusal> Machine::carry_out(const GrantLease& grant, Applied& applied) {
   if (grant.id <= 0 || grant.ttl_ms < limits_.min_ttl_ms || grant.ttl_ms > limits_.max_ttl_ms) {
-    return tl::unexpected(Refusal::kTtlOutOfBounds);
+    return std::unexpected(Refusal::kTtlOutOfBounds);
   }
-  if (leases_.contains(grant.id)) return tl::unexpected(Refusal::kLeaseExists);
-  if (leases_.size() >= limits_.max_leases) return tl::unexpected(Refusal::kNoSpace);
+  if (leases_.contains(grant.id)) return std::unexpected(Refusal::kLeaseExists);
+  if (leases_.size() >= limits_.max_leases) return std::unexpected(Refusal::kNoSpace);
   leases_.emplace(grant.id, Lease{.id = grant.id, .ttl_ms = grant.ttl_ms, .kept_alive_at = applied.step});
   applied.leases_alive.push_back(grant.id);
   return LeaseOutcome{.id = grant.id, .ttl_ms = grant.ttl_ms};
 }
 
-tl::expected<Answer, Refusal> Machine::carry_out(const KeepAlive& alive, Applied& applied) {
+std::expected<Answer, Refusal> Machine::carry_out(const KeepAlive& alive, Applied& applied) {
   const auto found = leases_.find(alive.id);
-  if (found == leases_.end()) return tl::unexpected(Refusal::kLeaseNotFound);
+  if (found == leases_.end()) return std::unexpected(Refusal::kLeaseNotFound);
   found->second.kept_alive_at = applied.step;
   applied.leases_alive.push_back(alive.id);
   return describe_kept(found->second);
@@ -269,15 +269,15 @@ Answer Machine::describe_kept(const Lease& lease) const {
   return KeptAlive{.lease = outcome, .keys = {lease.keys.begin(), lease.keys.end()}};
 }
 
-tl::expected<Answer, Refusal> Machine::carry_out(const RevokeLease& revoke, Applied& applied) {
-  if (!leases_.contains(revoke.id)) return tl::unexpected(Refusal::kLeaseNotFound);
+std::expected<Answer, Refusal> Machine::carry_out(const RevokeLease& revoke, Applied& applied) {
+  if (!leases_.contains(revoke.id)) return std::unexpected(Refusal::kLeaseNotFound);
   drop_lease(revoke.id, applied);
   return NothingToSay{};
 }
 
-tl::expected<Answer, Refusal> Machine::carry_out(const ExpireLease& expire, Applied& applied) {
+std::expected<Answer, Refusal> Machine::carry_out(const ExpireLease& expire, Applied& applied) {
   const auto found = leases_.find(expire.id);
-  if (found == leases_.end()) return tl::unexpected(Refusal::kLeaseNotFound);
+  if (found == leases_.end()) return std::unexpected(Refusal::kLeaseNotFound);
   if (found->second.kept_alive_at > expire.kept_alive_at) {
     return LeaseOutcome{.id = expire.id, .ttl_ms = found->second.ttl_ms};  // renewed meanwhile: it stays
   }
@@ -296,41 +296,41 @@ void Machine::drop_lease(LeaseId id, Applied& applied) {
 
 // --- the cluster ----------------------------------------------------------------------------------------------
 
-tl::expected<Answer, Refusal> Machine::carry_out(const Compact& compact, Applied&) {
-  if (compact.revision > revision_) return tl::unexpected(Refusal::kFutureRevision);
-  if (compact.revision <= compacted_) return tl::unexpected(Refusal::kCompacted);
+std::expected<Answer, Refusal> Machine::carry_out(const Compact& compact, Applied&) {
+  if (compact.revision > revision_) return std::unexpected(Refusal::kFutureRevision);
+  if (compact.revision <= compacted_) return std::unexpected(Refusal::kCompacted);
   forget_until(compact.revision);
   return NothingToSay{};
 }
 
-tl::expected<Answer, Refusal> Machine::carry_out(const SetClusterId& set, Applied&) {
-  if (cluster_id_ != 0 && cluster_id_ != set.id && cluster_id_ != set.replaces) return tl::unexpected(Refusal::kOtherCluster);
+std::expected<Answer, Refusal> Machine::carry_out(const SetClusterId& set, Applied&) {
+  if (cluster_id_ != 0 && cluster_id_ != set.id && cluster_id_ != set.replaces) return std::unexpected(Refusal::kOtherCluster);
   cluster_id_ = set.id;
   return NothingToSay{};
 }
 
-tl::expected<Answer, Refusal> Machine::carry_out(const SetFeatureLevel& set, Applied&) {
-  if (set.level > kFeatureLevel) return tl::unexpected(Refusal::kUnsupported);
+std::expected<Answer, Refusal> Machine::carry_out(const SetFeatureLevel& set, Applied&) {
+  if (set.level > kFeatureLevel) return std::unexpected(Refusal::kUnsupported);
   feature_level_ = std::max(feature_level_, set.level);
   return NothingToSay{};
 }
 
-tl::expected<Answer, Refusal> Machine::carry_out(const SetNode& set, Applied&) {
+std::expected<Answer, Refusal> Machine::carry_out(const SetNode& set, Applied&) {
   if (!nodes_.contains(set.node.raft_id) && nodes_.size() >= limits_.max_nodes) {
-    return tl::unexpected(Refusal::kNoSpace);
+    return std::unexpected(Refusal::kNoSpace);
   }
   nodes_[set.node.raft_id] = set.node;
   return NothingToSay{};
 }
 
-tl::expected<Answer, Refusal> Machine::carry_out(const RemoveNode& remove, Applied&) {
-  if (nodes_.erase(remove.raft_id) == 0) return tl::unexpected(Refusal::kNodeNotFound);
+std::expected<Answer, Refusal> Machine::carry_out(const RemoveNode& remove, Applied&) {
+  if (nodes_.erase(remove.raft_id) == 0) return std::unexpected(Refusal::kNodeNotFound);
   return NothingToSay{};
 }
 
-tl::expected<Answer, Refusal> Machine::carry_out(const RestoreKeys& restore, Applied& applied) {
+std::expected<Answer, Refusal> Machine::carry_out(const RestoreKeys& restore, Applied& applied) {
   const auto other = from_snapshot(restore.snapshot, limits_);
-  if (!other) return tl::unexpected(Refusal::kBadSnapshot);
+  if (!other) return std::unexpected(Refusal::kBadSnapshot);
   for (const auto& [id, lease] : leases_) applied.leases_gone.push_back(id);
   leases_.clear();
   keys_.clear();
@@ -352,10 +352,10 @@ tl::expected<Answer, Refusal> Machine::carry_out(const RestoreKeys& restore, App
 
 // --- reads ----------------------------------------------------------------------------------------------------
 
-tl::expected<RangeOutcome, Refusal> Machine::range(const RangeRequest& request) const {
-  if (request.keys.key.empty()) return tl::unexpected(Refusal::kEmptyKey);
-  if (request.revision > revision_) return tl::unexpected(Refusal::kFutureRevision);
-  if (request.revision != 0 && request.revision < revision_) return tl::unexpected(Refusal::kCompacted);
+std::expected<RangeOutcome, Refusal> Machine::range(const RangeRequest& request) const {
+  if (request.keys.key.empty()) return std::unexpected(Refusal::kEmptyKey);
+  if (request.revision > revision_) return std::unexpected(Refusal::kFutureRevision);
+  if (request.revision != 0 && request.revision < revision_) return std::unexpected(Refusal::kCompacted);
   return select(request);
 }
 
@@ -377,14 +377,14 @@ RangeOutcome Machine::select(const RangeRequest& request) const {
   return outcome;
 }
 
-tl::expected<TransactionOutcome, Refusal> Machine::read(const Transaction& transaction) const {
-  if (auto sound = check_shape(transaction, limits_); !sound) return tl::unexpected(sound.error());
-  if (!is_read_only(transaction)) return tl::unexpected(Refusal::kUnsupported);
+std::expected<TransactionOutcome, Refusal> Machine::read(const Transaction& transaction) const {
+  if (auto sound = check_shape(transaction, limits_); !sound) return std::unexpected(sound.error());
+  if (!is_read_only(transaction)) return std::unexpected(Refusal::kUnsupported);
   std::vector<bool> chosen;
   choose_branches(transaction, chosen);
   std::size_t next = 0;
   Demand demand;
-  if (auto allowed = check_branches(transaction, chosen, next, demand); !allowed) return tl::unexpected(allowed.error());
+  if (auto allowed = check_branches(transaction, chosen, next, demand); !allowed) return std::unexpected(allowed.error());
   next = 0;
   return look(transaction, chosen, next);
 }
@@ -415,8 +415,8 @@ const Lease* Machine::find_lease(LeaseId id) const {
 
 // --- history --------------------------------------------------------------------------------------------------
 
-tl::expected<std::vector<Change>, Refusal> Machine::changes_since(Revision from) const {
-  if (from <= compacted_) return tl::unexpected(Refusal::kCompacted);
+std::expected<std::vector<Change>, Refusal> Machine::changes_since(Revision from) const {
+  if (from <= compacted_) return std::unexpected(Refusal::kCompacted);
   const auto first = std::lower_bound(history_.begin(), history_.end(), from,
                                       [](const Change& change, Revision revision) { return change.revision < revision; });
   return std::vector<Change>(first, history_.end());
@@ -450,7 +450,7 @@ std::optional<Outcome> Machine::recall(Origin origin) {
   if (found == clients_.end()) return std::nullopt;
   auto& client = found->second;
   client.last_used = step_;
-  const Outcome forgotten{.revision = revision_, .answer = tl::unexpected(Refusal::kAlreadyAnswered)};
+  const Outcome forgotten{.revision = revision_, .answer = std::unexpected(Refusal::kAlreadyAnswered)};
   const auto outcome = client.outcomes.find(origin.sequence);
   if (outcome != client.outcomes.end()) return outcome->second.value_or(forgotten);
   if (origin.sequence <= client.forgotten) return forgotten;

@@ -9,11 +9,11 @@
 
 #include <cstdint>
 #include <deque>
+#include <expected>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "consensus/machine/command.hpp"
@@ -47,8 +47,8 @@ class Machine {
   Applied apply(const Command& command);
 
   // Reads of the present state. A transaction that could write is refused (kUnsupported).
-  tl::expected<RangeOutcome, Refusal> range(const RangeRequest& request) const;
-  tl::expected<TransactionOutcome, Refusal> read(const Transaction& transaction) const;
+  std::expected<RangeOutcome, Refusal> range(const RangeRequest& request) const;
+  std::expected<TransactionOutcome, Refusal> read(const Transaction& transaction) const;
   Stored find(std::string_view key) const;  // null when absent
   const Lease* find_lease(LeaseId id) const;
   // What the holder of a lease is told that has been kept alive.
@@ -66,14 +66,14 @@ class Machine {
 
   // The changes of revisions >= `from`, oldest first; empty when there are none yet. kCompacted when some of them
   // are no longer remembered: the watcher must read anew.
-  tl::expected<std::vector<Change>, Refusal> changes_since(Revision from) const;
+  std::expected<std::vector<Change>, Refusal> changes_since(Revision from) const;
   // The newest revision whose events are forgotten.
   Revision compacted_revision() const { return compacted_; }
 
   // The whole state as bytes, with version and checksum; equal states give equal bytes. from_snapshot() of anything
   // else than such bytes is an error that says what is wrong, never a crash or a half-read state.
   std::string snapshot() const;
-  static tl::expected<Machine, std::string> from_snapshot(std::string_view bytes, Limits limits = {});
+  static std::expected<Machine, std::string> from_snapshot(std::string_view bytes, Limits limits = {});
 
  private:
   struct Client {
@@ -84,21 +84,21 @@ class Machine {
   struct Writing;  // one command at work: the events it makes
   struct Demand;   // the room it needs
 
-  tl::expected<Answer, Refusal> carry_out(const Transaction& transaction, Applied& applied);
-  tl::expected<Answer, Refusal> carry_out(const GrantLease& grant, Applied& applied);
-  tl::expected<Answer, Refusal> carry_out(const KeepAlive& alive, Applied& applied);
-  tl::expected<Answer, Refusal> carry_out(const RevokeLease& revoke, Applied& applied);
-  tl::expected<Answer, Refusal> carry_out(const ExpireLease& expire, Applied& applied);
-  tl::expected<Answer, Refusal> carry_out(const Compact& compact, Applied& applied);
-  tl::expected<Answer, Refusal> carry_out(const SetClusterId& set, Applied& applied);
-  tl::expected<Answer, Refusal> carry_out(const SetFeatureLevel& set, Applied& applied);
-  tl::expected<Answer, Refusal> carry_out(const SetNode& set, Applied& applied);
-  tl::expected<Answer, Refusal> carry_out(const RemoveNode& remove, Applied& applied);
-  tl::expected<Answer, Refusal> carry_out(const RestoreKeys& restore, Applied& applied);
+  std::expected<Answer, Refusal> carry_out(const Transaction& transaction, Applied& applied);
+  std::expected<Answer, Refusal> carry_out(const GrantLease& grant, Applied& applied);
+  std::expected<Answer, Refusal> carry_out(const KeepAlive& alive, Applied& applied);
+  std::expected<Answer, Refusal> carry_out(const RevokeLease& revoke, Applied& applied);
+  std::expected<Answer, Refusal> carry_out(const ExpireLease& expire, Applied& applied);
+  std::expected<Answer, Refusal> carry_out(const Compact& compact, Applied& applied);
+  std::expected<Answer, Refusal> carry_out(const SetClusterId& set, Applied& applied);
+  std::expected<Answer, Refusal> carry_out(const SetFeatureLevel& set, Applied& applied);
+  std::expected<Answer, Refusal> carry_out(const SetNode& set, Applied& applied);
+  std::expected<Answer, Refusal> carry_out(const RemoveNode& remove, Applied& applied);
+  std::expected<Answer, Refusal> carry_out(const RestoreKeys& restore, Applied& applied);
 
   // Which branch of each (nested) transaction is taken, in the order they are met.
   void choose_branches(const Transaction& transaction, std::vector<bool>& chosen) const;
-  tl::expected<void, Refusal> check_branches(const Transaction& transaction, const std::vector<bool>& chosen,
+  std::expected<void, Refusal> check_branches(const Transaction& transaction, const std::vector<bool>& chosen,
                                              std::size_t& next, Demand& demand) const;
   TransactionOutcome run(const Transaction& transaction, const std::vector<bool>& chosen, std::size_t& next,
                          Writing& writing);

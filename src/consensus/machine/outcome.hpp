@@ -2,8 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <variant>
 #include <vector>
 
@@ -72,7 +72,7 @@ using Answer = std::variant<TransactionOutcome, LeaseOutcome, NothingToSay, Kept
 
 struct Outcome {
   Revision revision = 0;  // of the store after the command
-  tl::expected<Answer, Refusal> answer = Answer{NothingToSay{}};
+  std::expected<Answer, Refusal> answer = Answer{NothingToSay{}};
 };
 
 }  // namespace matriarch::consensus::machine

@@ -68,10 +68,10 @@ void describe(Archive& archive, T& value) {
           value.compacted, value.history, value.clients);
 }
 
-tl::unexpected<std::string> bad(std::string why) { return tl::unexpected(std::move(why)); }
+std::unexpected<std::string> bad(std::string why) { return std::unexpected(std::move(why)); }
 
 // The bytes after the header, once the header fits them.
-tl::expected<std::string_view, std::string> body_of(std::string_view bytes) {
+std::expected<std::string_view, std::string> body_of(std::string_view bytes) {
   if (bytes.size() < kHeaderBytes || bytes.substr(0, kMagic.size()) != kMagic) return bad("it is not a store snapshot");
   Reader header(bytes.substr(kMagic.size(), kHeaderBytes - kMagic.size()));
   std::uint8_t format = 0;
@@ -112,7 +112,7 @@ std::string Machine::snapshot() const {
   return std::string(kMagic) + header.take() + body;
 }
 
-tl::expected<Machine, std::string> Machine::from_snapshot(std::string_view bytes, Limits limits) {
+std::expected<Machine, std::string> Machine::from_snapshot(std::string_view bytes, Limits limits) {
   const auto body = body_of(bytes);
   if (!body) return bad(body.error());
   Content content;

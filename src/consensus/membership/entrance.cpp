@@ -76,7 +76,7 @@ asio::awaitable<Entrance::Done> Entrance::pass() {
     if (const auto* commit = std::get_if<Commit>(&step)) done = become_founder(commit->founding);
     // Were it to wait, it would take the other's place as soon as that is stopped for a moment.
     if (has_namesake_) {
-      co_return tl::unexpected(fmt::format("Can't start; there is already a node named '{}' running, or one with the address {}. Give this node a name "
+      co_return std::unexpected(fmt::format("Can't start; there is already a node named '{}' running, or one with the address {}. Give this node a name "
                                            "and addresses of its own", settings_.name, settings_.raft_advertise));
     }
     if (!done) complaints_.say("founding", obstacle_ = done.error());
@@ -101,7 +101,7 @@ Entrance::Done Entrance::face(const Step& step, const std::vector<Answer>& answe
   if (!trouble_) return {};
   const bool nobody_can_help = calls_ == nullptr;
   if (!nobody_can_help && Clock::now() - trouble_->since <= settings_.founding_patience) return {};
-  return tl::unexpected(trouble_->why);
+  return std::unexpected(trouble_->why);
 }
 
 asio::awaitable<std::vector<Answer>> Entrance::inquire() {
@@ -131,7 +131,7 @@ asio::awaitable<Entrance::Done> Entrance::carry_out(Propose propose) {
     if (founder.raft_id == home_.identity().raft_id) continue;
     auto reply = co_await ask(founder.address, ask_promise);
     if (reply.verdict == Reply::Verdict::kDone) continue;
-    co_return tl::unexpected(fmt::format("the node at {} does not promise to found cluster {:x}: {}", founder.address,
+    co_return std::unexpected(fmt::format("the node at {} does not promise to found cluster {:x}: {}", founder.address,
                                          founding.cluster_id, reply.reason));
   }
   if (auto founded = become_founder(founding); !founded) co_return founded;
@@ -177,7 +177,7 @@ asio::awaitable<Entrance::Done> Entrance::carry_out(Join join) {
     has_namesake_ = Clock::now() - *namesake_since_ > kCertainlyGone + 2 * kAnswerTime;
   }
   if (reply.verdict != Reply::Verdict::kDone) {
-    co_return tl::unexpected(fmt::format("waiting to be let into cluster {:x} by {}: {}", join.cluster_id, join.through, reply.reason));
+    co_return std::unexpected(fmt::format("waiting to be let into cluster {:x} by {}: {}", join.cluster_id, join.through, reply.reason));
   }
   auto entered = home_.enter_cluster(join.cluster_id, [](const std::string&) { return Done(); });
   if (entered) log_(LogLevel::kInfo, fmt::format("joined cluster {:x} through {}", join.cluster_id, join.through));

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <expected>
 #include <functional>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "consensus/complaints.hpp"
 #include "consensus/membership/founding.hpp"
@@ -21,7 +21,7 @@ class Entrance {
   Entrance(Home& home, const MemberSettings& settings, raft::ReplicaSettings replica, raft::Calls* calls, Log log);
 
   // Returns when the home is a member's. The error is for the operator: it will not heal by itself.
-  boost::asio::awaitable<tl::expected<void, std::string>> pass();
+  boost::asio::awaitable<std::expected<void, std::string>> pass();
   // What it waits for, or what is wrong, at the moment; for the operator.
   const std::string& obstacle() const { return obstacle_; }
 
@@ -31,7 +31,7 @@ class Entrance {
   Reply answer(const AskEnter& asked);
 
  private:
-  using Done = tl::expected<void, std::string>;
+  using Done = std::expected<void, std::string>;
 
   boost::asio::awaitable<std::vector<Answer>> inquire();
   boost::asio::awaitable<Done> carry_out(Propose propose);

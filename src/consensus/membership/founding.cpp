@@ -169,9 +169,9 @@ Step next_step(const Situation& now) {
   return found_or_wait(now);
 }
 
-tl::expected<void, std::string> may_promise(const Identity& self, const std::vector<std::string>& own_list,
+std::expected<void, std::string> may_promise(const Identity& self, const std::vector<std::string>& own_list,
                                             const Founding& founding) {
-  const auto refuse = [](std::string why) { return tl::unexpected(std::move(why)); };
+  const auto refuse = [](std::string why) { return std::unexpected(std::move(why)); };
   if (self.standing == Standing::kMember) {
     if (self.founding == founding) return {};
     return refuse("I belong to a cluster already");
@@ -185,10 +185,10 @@ tl::expected<void, std::string> may_promise(const Identity& self, const std::vec
   return {};
 }
 
-tl::expected<void, std::string> may_commit(const Identity& self, const Founding& founding) {
+std::expected<void, std::string> may_commit(const Identity& self, const Founding& founding) {
   if (self.standing == Standing::kMember && self.founding == founding) return {};
   if (self.standing == Standing::kPromised && *self.founding == founding) return {};
-  return tl::unexpected(std::string("I have not promised to found that cluster"));
+  return std::unexpected(std::string("I have not promised to found that cluster"));
 }
 
 }  // namespace matriarch::consensus::membership

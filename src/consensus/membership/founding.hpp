@@ -2,9 +2,9 @@
 // nodes of its list say of themselves. The protocol and why it is safe stand in ../README.md.
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <variant>
 #include <vector>
 
@@ -68,9 +68,9 @@ using Step = std::variant<KeepAsking, Join, Propose, Commit, Complain>;
 Step next_step(const Situation& situation);
 
 // May this node promise to be a founder of that cluster? The error is for the proposer's log.
-tl::expected<void, std::string> may_promise(const Identity& self, const std::vector<std::string>& own_list,
+std::expected<void, std::string> may_promise(const Identity& self, const std::vector<std::string>& own_list,
                                             const Founding& founding);
 // May this node, asked to, become a member of that cluster? Only of the one it promised.
-tl::expected<void, std::string> may_commit(const Identity& self, const Founding& founding);
+std::expected<void, std::string> may_commit(const Identity& self, const Founding& founding);
 
 }  // namespace matriarch::consensus::membership

@@ -16,8 +16,8 @@ namespace matriarch::consensus::membership {
 namespace {
 
 namespace json = boost::json;
-using tl::unexpected;
-using Done = tl::expected<void, std::string>;
+using std::unexpected;
+using Done = std::expected<void, std::string>;
 
 constexpr int kFormat = 1;
 constexpr std::size_t kMaxIdentityBytes = 64u << 10;
@@ -104,7 +104,7 @@ std::string encode(const Identity& identity) {
   return json::serialize(object) + "\n";
 }
 
-tl::expected<Identity, std::string> decode_identity(std::string_view text) {
+std::expected<Identity, std::string> decode_identity(std::string_view text) {
   try {
     const auto value = json::parse(text);
     const auto& object = value.as_object();
@@ -137,7 +137,7 @@ bool waits_for_room(const std::string& directory) {
   return room && *room < kLeastFreeBytes && ::access((directory + "/identity.json").c_str(), F_OK) == 0;
 }
 
-tl::expected<Home, std::string> Home::open(std::string directory) {
+std::expected<Home, std::string> Home::open(std::string directory) {
   // Not what is missing above it: that may be a volume that is not mounted, and an empty store founds a cluster.
   if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) {
     return unexpected(fmt::format("cannot make the consensus directory {}: {}{}", directory, std::strerror(errno),

@@ -3,11 +3,11 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "system/fd.hpp"
@@ -47,7 +47,7 @@ struct Identity {
 };
 
 std::string encode(const Identity& identity);
-tl::expected<Identity, std::string> decode_identity(std::string_view text);
+std::expected<Identity, std::string> decode_identity(std::string_view text);
 
 // Ids are never 0 and fit into a JSON number's safe range of a signed 64-bit integer.
 std::uint64_t random_id();
@@ -64,27 +64,27 @@ bool waits_for_room(const std::string& directory);
 class Home {
  public:
   // Makes the directory (0700) and a fresh identity when there is none. Errors name the file and what to do.
-  static tl::expected<Home, std::string> open(std::string directory);
+  static std::expected<Home, std::string> open(std::string directory);
 
   const Identity& identity() const { return identity_; }
   const std::string& directory() const { return directory_; }
   std::string raft_directory() const { return directory_ + "/raft"; }
 
   // Durable when it returns.
-  tl::expected<void, std::string> promise(const Founding& founding);
+  std::expected<void, std::string> promise(const Founding& founding);
   // Belongs to no cluster any more, under another id: what it held is of no use, and goes when it enters one.
-  tl::expected<void, std::string> begin_anew() { return save({.raft_id = random_id()}); }
+  std::expected<void, std::string> begin_anew() { return save({.raft_id = random_id()}); }
   // Becomes a member with a new, empty or founding, Raft directory: `fill` writes into the directory it is given, and
   // only when it succeeded does the directory get its name and the identity say "member".
-  using Fill = std::function<tl::expected<void, std::string>(const std::string& directory)>;
-  tl::expected<void, std::string> enter_cluster(std::uint64_t cluster_id, const Fill& fill);
+  using Fill = std::function<std::expected<void, std::string>(const std::string& directory)>;
+  std::expected<void, std::string> enter_cluster(std::uint64_t cluster_id, const Fill& fill);
   // The log stays, the cluster becomes another one: what its former members still say must not be heard. `change` is
   // what is done to Raft's directory; when it was cut short all of it may be done again.
-  tl::expected<void, std::string> become_another_cluster(std::uint64_t cluster_id, const Fill& change);
+  std::expected<void, std::string> become_another_cluster(std::uint64_t cluster_id, const Fill& change);
 
  private:
   Home(std::string directory, system::Fd lock) : directory_(std::move(directory)), lock_(std::move(lock)) {}
-  tl::expected<void, std::string> save(Identity identity);
+  std::expected<void, std::string> save(Identity identity);
 
   std::string directory_;
   system::Fd lock_;

@@ -122,20 +122,20 @@ std::optional<Assign> next_assignment(const std::vector<Seen>& members, const Pl
   return voters(members) == wanted ? spreading(members) : demotion(members, wanted);
 }
 
-tl::expected<void, std::string> may_remove(const std::vector<Seen>& members, std::uint64_t id) {
+std::expected<void, std::string> may_remove(const std::vector<Seen>& members, std::uint64_t id) {
   const auto found =
       std::find_if(members.begin(), members.end(), [&](const Seen& seen) { return seen.member.id == id; });
-  if (found == members.end()) return tl::unexpected(std::string("no such member"));
-  if (members.size() == 1) return tl::unexpected(std::string("it is the last member"));
+  if (found == members.end()) return std::unexpected(std::string("no such member"));
+  if (members.size() == 1) return std::unexpected(std::string("it is the last member"));
   if (!votes(*found) || may_lose_vote(members, *found)) return {};
   if (voters(members) == 1) {
-    return tl::unexpected(std::string("it is the only voter: the cluster would stop. Add another voter first"));
+    return std::unexpected(std::string("it is the only voter: the cluster would stop. Add another voter first"));
   }
   std::vector<std::string> silent;
   for (const auto& seen : members) {
     if (votes(seen) && !seen.is_alive && seen.member.id != id) silent.push_back(seen.member.address);
   }
-  return tl::unexpected(fmt::format(
+  return std::unexpected(fmt::format(
       "of the {} voters that would remain only {} are alive, which is no majority: the cluster would stop. {} does not "
       "answer: bring it back first, or add another voter.",
       voters(members) - 1, living_voters(members) - (found->is_alive ? 1 : 0), fmt::join(silent, ", ")));

@@ -7,9 +7,9 @@
 
 #include <chrono>
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <variant>
 #include <vector>
 
@@ -46,6 +46,6 @@ std::size_t voters_among(std::size_t members, const PlanRules& rules);
 std::optional<Assign> next_assignment(const std::vector<Seen>& members, const PlanRules& rules);
 
 // May this member be taken out? The error says what would be lost.
-tl::expected<void, std::string> may_remove(const std::vector<Seen>& members, std::uint64_t id);
+std::expected<void, std::string> may_remove(const std::vector<Seen>& members, std::uint64_t id);
 
 }  // namespace matriarch::consensus::membership

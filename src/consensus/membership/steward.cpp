@@ -230,13 +230,13 @@ LogEnd Steward::hear(const raft::Self& caller, const Report& report) {
 
 template <typename Begin>
 asio::awaitable<Steward::Changed> Steward::change(Begin begin) {
-  if (std::exchange(is_changing_, true)) co_return tl::unexpected(ChangeError::kBusy);
+  if (std::exchange(is_changing_, true)) co_return std::unexpected(ChangeError::kBusy);
   auto pending = std::make_shared<Pending<Changed>>(executor_);
   begin([pending](Changed changed) { pending->finish(changed); });
   const auto changed = co_await pending->wait_until(Clock::now() + kChangeTime);
   is_changing_ = false;
   if (changed) co_return *changed;
-  co_return tl::unexpected(ChangeError::kLost);
+  co_return std::unexpected(ChangeError::kLost);
 }
 
 asio::awaitable<Reply> Steward::answer(AskJoin asked) {

@@ -37,7 +37,7 @@ class Steward {
   LogEnd hear(const raft::Self& caller, const Report& report);
 
  private:
-  using Changed = tl::expected<void, raft::ChangeError>;
+  using Changed = std::expected<void, raft::ChangeError>;
   template <typename Begin>
   boost::asio::awaitable<Changed> change(Begin begin);
 

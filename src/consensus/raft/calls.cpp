@@ -102,7 +102,7 @@ void serve_calls(SecureStream stream, Self caller, Answerer answerer) {
 struct Calls::Impl : std::enable_shared_from_this<Impl> {
   Impl(asio::any_io_executor its_executor, Link& its_link) : executor(std::move(its_executor)), link(its_link) {}
 
-  using Awaited = Pending<tl::expected<std::string, CallError>>;
+  using Awaited = Pending<std::expected<std::string, CallError>>;
 
   struct Channel {
     SecureStream stream;
@@ -131,7 +131,7 @@ struct Calls::Impl : std::enable_shared_from_this<Impl> {
       asio::co_spawn(self->executor, receive(self, address, channel), asio::detached);
     }
     for (const auto& one : waiting) {
-      one->finish(dialled ? tl::expected<std::string, CallError>("") : tl::unexpected(CallError{dialled.error()}));
+      one->finish(dialled ? std::expected<std::string, CallError>("") : std::unexpected(CallError{dialled.error()}));
     }
   }
 
@@ -148,17 +148,17 @@ struct Calls::Impl : std::enable_shared_from_this<Impl> {
       self->channels.erase(mine);
     }
     for (const auto& [id, pending] : std::exchange(channel->pending, {})) {
-      pending->finish(tl::unexpected(CallError{"the connection to " + address + " was lost", true}));
+      pending->finish(std::unexpected(CallError{"the connection to " + address + " was lost", true}));
     }
   }
 
-  static asio::awaitable<tl::expected<std::string, CallError>> wait(std::shared_ptr<Awaited> awaited, Moment deadline) {
+  static asio::awaitable<std::expected<std::string, CallError>> wait(std::shared_ptr<Awaited> awaited, Moment deadline) {
     auto result = co_await awaited->wait_until(deadline);
     if (result) co_return std::move(*result);
-    co_return tl::unexpected(CallError{"no answer in time", true});
+    co_return std::unexpected(CallError{"no answer in time", true});
   }
 
-  static asio::awaitable<tl::expected<std::string, CallError>> call(std::shared_ptr<Impl> self, std::string address,
+  static asio::awaitable<std::expected<std::string, CallError>> call(std::shared_ptr<Impl> self, std::string address,
                                                                     std::uint64_t wanted_id, std::string request,
                                                                     std::chrono::milliseconds timeout) {
     const auto deadline = std::chrono::steady_clock::now() + timeout;
@@ -169,15 +169,15 @@ struct Calls::Impl : std::enable_shared_from_this<Impl> {
       self->dialling[address].waiting.push_back(dialled);
       if (first) asio::co_spawn(self->executor, dial(self, address), asio::detached);
       auto connected = co_await wait(dialled, deadline);
-      if (!connected) co_return tl::unexpected(CallError{"cannot reach " + address + ": " + connected.error().what});
+      if (!connected) co_return std::unexpected(CallError{"cannot reach " + address + ": " + connected.error().what});
     }
     const auto found = self->channels.find(address);
-    if (self->closed || found == self->channels.end()) co_return tl::unexpected(CallError{"closed"});
+    if (self->closed || found == self->channels.end()) co_return std::unexpected(CallError{"closed"});
     const auto channel = found->second;
     if (wanted_id != 0 && channel->peer_id != wanted_id) {
       // Another node took the address: find out anew next time. Calls for whoever is there may share a new channel.
       if (!is_new) channel->outbox->close();
-      co_return tl::unexpected(CallError{"another node is at " + address});
+      co_return std::unexpected(CallError{"another node is at " + address});
     }
     const auto id = channel->next_id++;
     auto pending = std::make_shared<Awaited>(self->executor);
@@ -202,7 +202,7 @@ Calls::~Calls() {
   for (const auto& [address, channel] : impl_->channels) channel->stream->close();
 }
 
-asio::awaitable<tl::expected<std::string, CallError>> Calls::call(std::string address, std::uint64_t wanted_id,
+asio::awaitable<std::expected<std::string, CallError>> Calls::call(std::string address, std::uint64_t wanted_id,
                                                                   std::string request,
                                                                   std::chrono::milliseconds timeout) {
   return Impl::call(impl_, std::move(address), wanted_id, std::move(request), timeout);

@@ -2,11 +2,11 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "consensus/raft/link.hpp"
 
@@ -33,7 +33,7 @@ class Calls {
   Calls& operator=(const Calls&) = delete;
 
   // `wanted_id` 0: whoever is at that address.
-  boost::asio::awaitable<tl::expected<std::string, CallError>> call(std::string address, std::uint64_t wanted_id,
+  boost::asio::awaitable<std::expected<std::string, CallError>> call(std::string address, std::uint64_t wanted_id,
                                                                     std::string request,
                                                                     std::chrono::milliseconds timeout);
 

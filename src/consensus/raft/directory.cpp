@@ -16,8 +16,8 @@ std::vector<bridge_server> servers_of(const std::vector<Member>& members) {
   return servers;
 }
 
-tl::expected<void, std::string> prepare(const ReplicaSettings& settings, const std::vector<Member>& members,
-                                        decltype(&bridge_bootstrap) write) {
+std::expected<void, std::string> prepare(const ReplicaSettings& settings, const std::vector<Member>& members,
+                                         decltype(&bridge_bootstrap) write) {
   const bridge_callbacks nothing{.context = nullptr,
                                  .received = [](void*, const void*, std::size_t) {},
                                  .apply = [](void*, std::uint64_t, const void*, std::size_t) { return 0; },
@@ -29,12 +29,12 @@ tl::expected<void, std::string> prepare(const ReplicaSettings& settings, const s
   bridge* raft = nullptr;
   const auto options = bridge_options_of(settings);
   if (bridge_open(&raft, &options, &nothing, error, sizeof error) != 0) {
-    return tl::unexpected(cannot_use(settings, error));
+    return std::unexpected(cannot_use(settings, error));
   }
   const auto servers = servers_of(members);
   const int failed = write(raft, servers.data(), static_cast<unsigned>(servers.size()), error, sizeof error);
   bridge_close(raft);
-  if (failed != 0) return tl::unexpected(cannot_use(settings, error));
+  if (failed != 0) return std::unexpected(cannot_use(settings, error));
   return {};
 }
 
@@ -60,15 +60,15 @@ std::string cannot_use(const ReplicaSettings& settings, std::string_view error) 
       settings.directory, error);
 }
 
-tl::expected<void, std::string> write_first_configuration(const ReplicaSettings& settings,
-                                                          const std::vector<Member>& members) {
+std::expected<void, std::string> write_first_configuration(const ReplicaSettings& settings,
+                                                           const std::vector<Member>& members) {
   return prepare(settings, members, bridge_bootstrap);
 }
 
-tl::expected<void, std::string> force_configuration(const ReplicaSettings& settings,
-                                                    const std::vector<Member>& members) {
+std::expected<void, std::string> force_configuration(const ReplicaSettings& settings,
+                                                     const std::vector<Member>& members) {
   if (auto sound = check_open_segments(settings.directory); !sound) {
-    return tl::unexpected(cannot_use(settings, sound.error()));
+    return std::unexpected(cannot_use(settings, sound.error()));
   }
   return prepare(settings, members, bridge_recover);
 }

@@ -2,9 +2,9 @@
 // outside.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "consensus/raft/bridge.h"
@@ -18,10 +18,10 @@ bridge_options bridge_options_of(const ReplicaSettings& settings);  // points in
 std::string cannot_use(const ReplicaSettings& settings, std::string_view error);
 
 // Into a directory that was never used.
-tl::expected<void, std::string> write_first_configuration(const ReplicaSettings& settings,
-                                                          const std::vector<Member>& members);
+std::expected<void, std::string> write_first_configuration(const ReplicaSettings& settings,
+                                                           const std::vector<Member>& members);
 // Onto the log of a directory that no program uses (the quorum was lost).
-tl::expected<void, std::string> force_configuration(const ReplicaSettings& settings,
-                                                    const std::vector<Member>& members);
+std::expected<void, std::string> force_configuration(const ReplicaSettings& settings,
+                                                     const std::vector<Member>& members);
 
 }  // namespace matriarch::consensus::raft

@@ -23,17 +23,17 @@ std::string encode(const Entry& entry) {
   return writer.take();
 }
 
-tl::expected<Entry, machine::DecodeError> decode_entry(std::string_view bytes) {
+std::expected<Entry, machine::DecodeError> decode_entry(std::string_view bytes) {
   machine::Reader reader(bytes);
   std::uint8_t format = 0;
   reader(format);
-  if (format > kEntryFormat) return tl::unexpected(machine::DecodeError::kTooNew);
-  if (format != kEntryFormat) return tl::unexpected(machine::DecodeError::kMalformed);
+  if (format > kEntryFormat) return std::unexpected(machine::DecodeError::kTooNew);
+  if (format != kEntryFormat) return std::unexpected(machine::DecodeError::kMalformed);
   Entry entry;
   fields(reader, entry);
   const auto padding = reader.rest();
   const bool padded = padding.size() < 8 && std::all_of(padding.begin(), padding.end(), [](char c) { return c == 0; });
-  if (reader.failed() || !padded) return tl::unexpected(machine::DecodeError::kMalformed);
+  if (reader.failed() || !padded) return std::unexpected(machine::DecodeError::kMalformed);
   return entry;
 }
 

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "consensus/machine/codec.hpp"
@@ -25,7 +25,7 @@ struct Entry {
 
 std::string encode(const Entry& entry);
 // Bytes beyond the entry's own (libraft pads to whole words) must be zero.
-tl::expected<Entry, machine::DecodeError> decode_entry(std::string_view bytes);
+std::expected<Entry, machine::DecodeError> decode_entry(std::string_view bytes);
 // Without reading the rest; nothing when this program cannot read the entry.
 std::optional<Ticket> decode_ticket(std::string_view bytes);
 

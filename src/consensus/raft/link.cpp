@@ -210,11 +210,11 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
     co_return connected && has_proven_itself(**connected);
   }
 
-  asio::awaitable<tl::expected<Dialled, std::string>> dial(std::shared_ptr<Impl> self, std::string address,
+  asio::awaitable<std::expected<Dialled, std::string>> dial(std::shared_ptr<Impl> self, std::string address,
                                                            Purpose purpose, std::uint64_t wanted_id,
                                                            std::chrono::milliseconds timeout) {
     const auto target = parse_host_port(address);
-    if (!target) co_return tl::unexpected(fmt::format("'{}' is not an address of the form host:port", address));
+    if (!target) co_return std::unexpected(fmt::format("'{}' is not an address of the form host:port", address));
     auto connected = co_await shake_hands(self, *target, self->tls.dials, timeout);
     if (!connected && connected.error().failure == net::NetFailure::kTls && self->tls.dials_otherwise)
       connected = co_await shake_hands(self, *target, self->tls.dials_otherwise, timeout);
@@ -227,19 +227,19 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
                                                   "embedded.secret (or the certificates) the same on both?",
                                                   address, connected.error().what));
       }
-      co_return tl::unexpected(connected.error().what);
+      co_return std::unexpected(connected.error().what);
     }
     SecureStream stream(std::move(*connected));
     self->remember(stream);
     if (!has_proven_itself(*stream)) {
       stream->close();
       self->complaints.say(address, fmt::format("the node at {} did not prove that it belongs to this cluster", address));
-      co_return tl::unexpected(fmt::format("the node at {} did not prove that it belongs to this cluster", address));
+      co_return std::unexpected(fmt::format("the node at {} did not prove that it belongs to this cluster", address));
     }
     co_return co_await introduce(self, std::move(stream), std::move(address), purpose, wanted_id, timeout);
   }
 
-  static asio::awaitable<tl::expected<Dialled, std::string>> introduce(std::shared_ptr<Impl> self, SecureStream stream,
+  static asio::awaitable<std::expected<Dialled, std::string>> introduce(std::shared_ptr<Impl> self, SecureStream stream,
                                                                        std::string address, Purpose purpose,
                                                                        std::uint64_t wanted_id,
                                                                        std::chrono::milliseconds timeout) {
@@ -252,18 +252,18 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
       // With TLS 1.3 a refused key shows here: the dialling side's handshake ends before the other's.
       const auto trouble = self->tls.dials.trouble();
       if (!trouble.empty()) self->complaints.say(address, fmt::format("the node at {} closed the connection{}", address, trouble));
-      co_return tl::unexpected(fmt::format("the node at {} closed the connection during the greeting{}", address, trouble));
+      co_return std::unexpected(fmt::format("the node at {} closed the connection during the greeting{}", address, trouble));
     }
     const auto welcome = decode_welcome(*frame);
-    if (!welcome) co_return tl::unexpected(fmt::format("the node at {} does not speak this protocol", address));
+    if (!welcome) co_return std::unexpected(fmt::format("the node at {} does not speak this protocol", address));
     self->note_meeting(welcome->callee);
     if (!welcome->accepted) {
       self->complaints.say(about(purpose, address), fmt::format("the node at {} refused this one: {}", address, welcome->reason));
-      co_return tl::unexpected(fmt::format("the node at {} refused this one: {}", address, welcome->reason));
+      co_return std::unexpected(fmt::format("the node at {} refused this one: {}", address, welcome->reason));
     }
     // Raft's messages would else go to a node that took over the address of the one they are for.
     if (wanted_id != 0 && welcome->callee.raft_id != wanted_id) {
-      co_return tl::unexpected(fmt::format("another node is at {}", address));
+      co_return std::unexpected(fmt::format("another node is at {}", address));
     }
     self->complaints.settled(about(purpose, address));
     co_return Dialled{.stream = std::move(stream), .peer = welcome->callee};
@@ -310,9 +310,9 @@ Link::~Link() {
   for (const auto& acceptor : impl_->acceptors) acceptor->close(ignored);
 }
 
-tl::expected<void, std::string> Link::listen(const HostPort& address, Accepted accepted) {
+std::expected<void, std::string> Link::listen(const HostPort& address, Accepted accepted) {
   auto bound = net::bind_tcp(impl_->executor, address.host, address.port);
-  if (!bound) return tl::unexpected(bound.error().what);
+  if (!bound) return std::unexpected(bound.error().what);
   impl_->accepted = std::move(accepted);
   for (auto& acceptor : *bound) {
     impl_->acceptors.push_back(std::make_shared<tcp::acceptor>(std::move(acceptor)));
@@ -342,7 +342,7 @@ std::vector<Self> Link::rivals() const {
   return nodes;
 }
 
-asio::awaitable<tl::expected<Link::Dialled, std::string>> Link::dial(std::string address, Purpose purpose,
+asio::awaitable<std::expected<Link::Dialled, std::string>> Link::dial(std::string address, Purpose purpose,
                                                                      std::uint64_t wanted_id,
                                                                      std::chrono::milliseconds timeout) {
   return impl_->dial(impl_, std::move(address), purpose, wanted_id, timeout);

@@ -4,10 +4,10 @@
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
 #include <chrono>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "consensus/address.hpp"
@@ -37,14 +37,14 @@ class Link {
   Link& operator=(const Link&) = delete;
 
   // The error names the address and the reason. `accepted` is called for each welcome caller.
-  tl::expected<void, std::string> listen(const HostPort& address, Accepted accepted);
+  std::expected<void, std::string> listen(const HostPort& address, Accepted accepted);
 
   struct Dialled {
     SecureStream stream;
     Self peer;
   };
   // The error says who refused whom and why; it is also logged, once in a while.
-  boost::asio::awaitable<tl::expected<Dialled, std::string>> dial(std::string address, Purpose purpose,
+  boost::asio::awaitable<std::expected<Dialled, std::string>> dial(std::string address, Purpose purpose,
                                                                  std::uint64_t wanted_id,
                                                                  std::chrono::milliseconds timeout);
 

@@ -105,13 +105,13 @@ int find_secret(SSL* connection, const unsigned char* id, std::size_t id_length,
   return 1;
 }
 
-tl::expected<Key, std::string> derive_key(const std::string& secret, const std::string& scope) {
+std::expected<Key, std::string> derive_key(const std::string& secret, const std::string& scope) {
   Key key;
   const std::string salt = "matriarch store peers 1\n" + scope;
   constexpr std::uint64_t kCost = 1u << 14;  // 16 MiB and some 30 ms, once at start
   if (EVP_PBE_scrypt(secret.data(), secret.size(), reinterpret_cast<const unsigned char*>(salt.data()), salt.size(),
                      kCost, 8, 1, std::uint64_t{64} << 20, key.data(), key.size()) != 1) {
-    return tl::unexpected(std::string("the key of the shared secret could not be derived"));
+    return std::unexpected(std::string("the key of the shared secret could not be derived"));
   }
   return key;
 }
@@ -133,9 +133,9 @@ net::TlsContext make_secret_context(ssl::context::method method, const SharedSec
   return context;
 }
 
-tl::expected<PeerTls, std::string> with_certificates(const PeerSecurity& security) {
+std::expected<PeerTls, std::string> with_certificates(const PeerSecurity& security) {
   if (security.cafile.empty()) {
-    return tl::unexpected(std::string("embedded.certfile is given without embedded.cafile: nodes could not verify each other"));
+    return std::unexpected(std::string("embedded.certfile is given without embedded.cafile: nodes could not verify each other"));
   }
   const net::TlsServerSettings server{.certfile = security.certfile,
                                       .keyfile = security.keyfile,
@@ -149,14 +149,14 @@ tl::expected<PeerTls, std::string> with_certificates(const PeerSecurity& securit
                                 .keyfile_password = security.keyfile_password,
                                 .trusted = net::Trusted::kUnretired};
   auto accepts = net::RenewedTls::open(server);
-  if (!accepts) return tl::unexpected(accepts.error().what);
+  if (!accepts) return std::unexpected(accepts.error().what);
   auto dials = net::RenewedTls::open(client);
-  if (!dials) return tl::unexpected(dials.error().what);
+  if (!dials) return std::unexpected(dials.error().what);
   client.trusted = net::Trusted::kFirst;
   auto newest = net::RenewedTls::open(client);
-  if (!newest) return tl::unexpected(newest.error().what);
+  if (!newest) return std::unexpected(newest.error().what);
   const auto file = net::read_authority_file(security.cafile);
-  if (!file) return tl::unexpected(file.error().what);
+  if (!file) return std::unexpected(file.error().what);
   const auto authorities = net::pem_certificates(*file, net::Trusted::kUnretired);
   return PeerTls{.dials = std::move(*dials),
                  .accepts = std::move(*accepts),
@@ -166,14 +166,14 @@ tl::expected<PeerTls, std::string> with_certificates(const PeerSecurity& securit
 
 }  // namespace
 
-tl::expected<PeerTls, std::string> make_peer_tls(const PeerSecurity& security, const std::string& scope,
+std::expected<PeerTls, std::string> make_peer_tls(const PeerSecurity& security, const std::string& scope,
                                                  const std::string& node) {
   if (security.has_certificates()) return with_certificates(security);
-  if (!security.has_secret()) return tl::unexpected(std::string("neither a secret nor certificates are configured"));
+  if (!security.has_secret()) return std::unexpected(std::string("neither a secret nor certificates are configured"));
   const auto key = derive_key(security.secret, scope);
-  if (!key) return tl::unexpected(key.error());
+  if (!key) return std::unexpected(key.error());
   const auto second = security.second_secret.empty() ? key : derive_key(security.second_secret, scope);
-  if (!second) return tl::unexpected(second.error());
+  if (!second) return std::unexpected(second.error());
   constexpr std::size_t kLongestIdentity = 256;  // OpenSSL's bound
   const std::string who = fmt::format("{}{}/{}", kIdentityPrefix, scope, node).substr(0, kLongestIdentity - kMarkLength);
   const auto context = [&](ssl::context::method method, const Key& first) {

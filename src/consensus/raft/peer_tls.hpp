@@ -5,9 +5,9 @@
 // with the cluster's scope, so that guessing it costs time and two clusters with one secret stay apart.
 #pragma once
 
+#include <expected>
 #include <set>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "net/stream.hpp"
 #include "net/renewed_tls.hpp"
@@ -39,7 +39,7 @@ struct PeerTls {
 };
 
 // `node` is what this node calls itself to others before they are sure of it ("pg1 at 10.0.0.1:7400").
-tl::expected<PeerTls, std::string> make_peer_tls(const PeerSecurity& security, const std::string& scope,
+std::expected<PeerTls, std::string> make_peer_tls(const PeerSecurity& security, const std::string& scope,
                                                  const std::string& node);
 
 // Whether the other side of a finished handshake knows the secret, or has a certificate of our CA.

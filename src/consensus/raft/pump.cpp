@@ -63,10 +63,10 @@ asio::awaitable<void> carry(std::shared_ptr<Pump> pump, From& from, To& to, bool
 
 }  // namespace
 
-tl::expected<int, std::string> start_pump(SecureStream stream, std::function<void()> closed) {
+std::expected<int, std::string> start_pump(SecureStream stream, std::function<void()> closed) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends.data()) != 0) {
-    return tl::unexpected(system::failed("socketpair").value().message());
+    return std::unexpected(system::failed("socketpair").error().message());
   }
   const auto executor = stream->get_executor();
   auto pump = std::shared_ptr<Pump>(new Pump{std::move(stream), asio::local::stream_protocol::socket(executor),

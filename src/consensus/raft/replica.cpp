@@ -229,7 +229,7 @@ void Replica::Impl::ended(std::uint64_t token, int result) {
   if (const auto change = changes.extract(token); !change.empty()) {
     later.push_back([done = std::move(change.mapped()), result] {
       if (result == BRIDGE_DONE) done({});
-      else done(tl::unexpected(change_error(result)));
+      else done(std::unexpected(change_error(result)));
     });
     return;
   }
@@ -238,8 +238,8 @@ void Replica::Impl::ended(std::uint64_t token, int result) {
   under_way.reset();
   later.push_back([this, parts = std::move(batch.parts), error = submit_error(result)] {
     for (const auto& part : parts) {
-      if (part.reached) part.reached(tl::unexpected(error));
-      else part.done(tl::unexpected(error));
+      if (part.reached) part.reached(std::unexpected(error));
+      else part.done(std::unexpected(error));
     }
     flush();
   });
@@ -249,8 +249,8 @@ void Replica::Impl::ended(std::uint64_t token, int result) {
 
 void Replica::Impl::enqueue(Waiting one) {
   const auto refuse = [&](SubmitError error) {
-    if (one.reached) one.reached(tl::unexpected(error));
-    else one.done(tl::unexpected(error));
+    if (one.reached) one.reached(std::unexpected(error));
+    else one.done(std::unexpected(error));
   };
   if (given_up || status().state != State::kLeader) return refuse(SubmitError::kNotLeader);
   if (waiting.size() >= kMaxWaiting) return refuse(SubmitError::kNoSpace);
@@ -286,12 +286,12 @@ void Replica::Impl::flush() {
     under_way = std::move(batch);
   } else {
     for (const auto& part : batch.parts) {
-      if (part.reached) part.reached(tl::unexpected(submit_error(result)));
-      else part.done(tl::unexpected(submit_error(result)));
+      if (part.reached) part.reached(std::unexpected(submit_error(result)));
+      else part.done(std::unexpected(submit_error(result)));
     }
     fail_all(submit_error(result));
   }
-  for (const auto& one : too_late) one.done(tl::unexpected(SubmitError::kTooLate));
+  for (const auto& one : too_late) one.done(std::unexpected(SubmitError::kTooLate));
   driver->kick();
 }
 
@@ -299,8 +299,8 @@ void Replica::Impl::fail_all(SubmitError error) {
   auto failed = std::move(waiting);
   waiting.clear();
   for (const auto& one : failed) {
-    if (one.reached) one.reached(tl::unexpected(error));
-    else one.done(tl::unexpected(error));
+    if (one.reached) one.reached(std::unexpected(error));
+    else one.done(std::unexpected(error));
   }
 }
 
@@ -448,15 +448,15 @@ void Replica::Impl::arm_lease_timer() {
 // --- membership -------------------------------------------------------------------------------------------------
 
 void Replica::Impl::begin_change(Changed done, Begin begin) {
-  if (given_up) return done(tl::unexpected(ChangeError::kNotLeader));
-  if (status().state != State::kLeader) return done(tl::unexpected(ChangeError::kNotLeader));
+  if (given_up) return done(std::unexpected(ChangeError::kNotLeader));
+  if (status().state != State::kLeader) return done(std::unexpected(ChangeError::kNotLeader));
   // libraft asserts that there is one change at a time.
-  if (is_changing()) return done(tl::unexpected(ChangeError::kBusy));
+  if (is_changing()) return done(std::unexpected(ChangeError::kBusy));
   if (machine.feature_level() < machine::kRenewalsInMemoryFrom || machine.leases().empty()) return change_now(std::move(done), begin);
   prepares_change = true;
   log_renewals([this, done = std::move(done), begin = std::move(begin)](bool is_logged) mutable {
     prepares_change = false;
-    if (!is_logged) return done(tl::unexpected(ChangeError::kLost));
+    if (!is_logged) return done(std::unexpected(ChangeError::kLost));
     change_now(std::move(done), begin);
   });
 }
@@ -479,7 +479,7 @@ void Replica::Impl::log_renewals(std::function<void(bool)> done) {
 void Replica::Impl::change_now(Changed done, const Begin& begin) {
   const auto token = next_number++;
   const int result = begin(token);
-  if (result != BRIDGE_DONE) return done(tl::unexpected(change_error(result)));
+  if (result != BRIDGE_DONE) return done(std::unexpected(change_error(result)));
   changes.emplace(token, std::move(done));
   driver->kick();
 }
@@ -489,10 +489,10 @@ void Replica::Impl::change_now(Changed done, const Begin& begin) {
 Replica::Replica(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Replica::~Replica() = default;
 
-tl::expected<std::unique_ptr<Replica>, std::string> Replica::open(asio::any_io_executor executor,
+std::expected<std::unique_ptr<Replica>, std::string> Replica::open(asio::any_io_executor executor,
                                                                   ReplicaSettings settings, Hooks hooks) {
   if (auto sound = check_open_segments(settings.directory); !sound) {
-    return tl::unexpected(cannot_use(settings, sound.error()));
+    return std::unexpected(cannot_use(settings, sound.error()));
   }
   auto impl = std::make_unique<Impl>(std::move(executor), std::move(settings), std::move(hooks));
   const bridge_callbacks callbacks{
@@ -520,7 +520,7 @@ tl::expected<std::unique_ptr<Replica>, std::string> Replica::open(asio::any_io_e
   const auto options = bridge_options_of(impl->settings);
   if (bridge_open(&impl->raft, &options, &callbacks, error, sizeof error) != 0 ||
       bridge_start(impl->raft, error, sizeof error) != 0) {
-    return tl::unexpected(cannot_use(impl->settings, error));
+    return std::unexpected(cannot_use(impl->settings, error));
   }
   impl->pacer.emplace(impl->executor, impl->raft, impl->settings.id, impl->settings.pace);
   auto* self = impl.get();
@@ -555,8 +555,8 @@ void Replica::transfer(std::uint64_t id, Changed done) {
   // No member comes or goes.
   auto& impl = *impl_;
   const bool leads = !impl.given_up && impl.status().state == State::kLeader;
-  if (!leads) return done(tl::unexpected(ChangeError::kNotLeader));
-  if (impl.is_changing()) return done(tl::unexpected(ChangeError::kBusy));
+  if (!leads) return done(std::unexpected(ChangeError::kNotLeader));
+  if (impl.is_changing()) return done(std::unexpected(ChangeError::kBusy));
   impl.change_now(std::move(done), [&](std::uint64_t token) {
     impl.transfer = token;
     impl.transfer_term = impl.known.term;

@@ -7,11 +7,11 @@
 
 #include <boost/asio/any_io_executor.hpp>
 #include <chrono>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "consensus/log.hpp"
@@ -32,9 +32,9 @@ enum class ChangeError { kNotLeader, kLost, kBusy, kRefused, kNoSpace };
 
 class Replica {
  public:
-  using Submitted = std::function<void(tl::expected<machine::Outcome, SubmitError>)>;
-  using Reached = std::function<void(tl::expected<void, SubmitError>)>;
-  using Changed = std::function<void(tl::expected<void, ChangeError>)>;
+  using Submitted = std::function<void(std::expected<machine::Outcome, SubmitError>)>;
+  using Reached = std::function<void(std::expected<void, SubmitError>)>;
+  using Changed = std::function<void(std::expected<void, ChangeError>)>;
   // libraft wants a stream to a member; answer with connected() once, later.
   using Connect = std::function<void(std::uint64_t token, std::uint64_t id, std::string address)>;
 
@@ -50,7 +50,7 @@ class Replica {
   };
 
   // Opens the directory and loads what it holds; the error names the file and what can be done.
-  static tl::expected<std::unique_ptr<Replica>, std::string> open(boost::asio::any_io_executor executor,
+  static std::expected<std::unique_ptr<Replica>, std::string> open(boost::asio::any_io_executor executor,
                                                                   ReplicaSettings settings, Hooks hooks);
   ~Replica();
 

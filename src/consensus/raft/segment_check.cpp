@@ -64,18 +64,18 @@ bool is_segment_damaged(std::string_view content) {
   return false;
 }
 
-tl::expected<void, std::string> check_open_segments(const std::string& directory) {
+std::expected<void, std::string> check_open_segments(const std::string& directory) {
   std::error_code failed;
   for (std::filesystem::directory_iterator entry(directory, failed), end; !failed && entry != end; entry.increment(failed)) {
     const auto& path = entry->path();
     if (!path.filename().string().starts_with("open-")) continue;
     const auto content = system::read_written(path, kMaxSegment);  // libraft prepares megabytes ahead
-    if (!content) return tl::unexpected(content.error().message());
+    if (!content) return std::unexpected(content.error().message());
     if (is_segment_damaged(*content)) {
-      return tl::unexpected(fmt::format("{} is damaged in the middle", path.filename().string()));
+      return std::unexpected(fmt::format("{} is damaged in the middle", path.filename().string()));
     }
   }
-  if (failed) return tl::unexpected(fmt::format("{}: {}", directory, failed.message()));
+  if (failed) return std::unexpected(fmt::format("{}: {}", directory, failed.message()));
   return {};
 }
 

@@ -2,9 +2,9 @@
 // that cannot be read, taking it for a write that a crash cut short. What was acknowledged behind it would be forgotten.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace matriarch::consensus::raft {
 
@@ -13,6 +13,6 @@ namespace matriarch::consensus::raft {
 bool is_segment_damaged(std::string_view content);
 
 // Of every open segment in Raft's directory; the error names the file. Reads only.
-tl::expected<void, std::string> check_open_segments(const std::string& directory);
+std::expected<void, std::string> check_open_segments(const std::string& directory);
 
 }  // namespace matriarch::consensus::raft

@@ -35,11 +35,11 @@ std::optional<RpcError> Access::objection(const net::HttpRequest& request, const
   return std::nullopt;
 }
 
-tl::expected<std::string, RpcError> Access::log_in(const std::string& name, const std::string& password) const {
-  if (!user_) return tl::unexpected(RpcError{RpcCode::kFailedPrecondition, "etcdserver: authentication is not enabled"});
+std::expected<std::string, RpcError> Access::log_in(const std::string& name, const std::string& password) const {
+  if (!user_) return std::unexpected(RpcError{RpcCode::kFailedPrecondition, "etcdserver: authentication is not enabled"});
   const bool known = equal_in_constant_time(name, user_->name);
   if (!equal_in_constant_time(password, user_->password) || !known) {
-    return tl::unexpected(
+    return std::unexpected(
         RpcError{RpcCode::kInvalidArgument, "etcdserver: authentication failed, invalid user ID or password"});
   }
   const auto nonce = fmt::format("{:016x}", membership::random_id());

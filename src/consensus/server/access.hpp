@@ -24,7 +24,7 @@ class Access {
   // Nothing when the request may pass.
   std::optional<RpcError> objection(const net::HttpRequest& request, const net::PeerInfo& peer) const;
   // A token that every node with the same user and password accepts, until the password changes.
-  tl::expected<std::string, RpcError> log_in(const std::string& name, const std::string& password) const;
+  std::expected<std::string, RpcError> log_in(const std::string& name, const std::string& password) const;
 
  private:
   std::string sign(const std::string& nonce) const;

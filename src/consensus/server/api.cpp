@@ -52,15 +52,15 @@ Moment deadline_of(const net::HttpRequest& request) {
 }
 
 // The first JSON document; a client may send more (a stream of requests), of which this API needs none.
-tl::expected<json::object, std::string> parse_body(std::string_view body) {
+std::expected<json::object, std::string> parse_body(std::string_view body) {
   if (body.find_first_not_of(" \t\r\n") == std::string_view::npos) return json::object();
   json::stream_parser parser;
   json::error_code error;
   parser.write_some(body.data(), body.size(), error);
   if (!error && !parser.done()) parser.finish(error);
-  if (error) return tl::unexpected("the body is not JSON: " + error.message());
+  if (error) return std::unexpected("the body is not JSON: " + error.message());
   auto value = parser.release();
-  if (!value.is_object()) return tl::unexpected(std::string("the body is not a JSON object"));
+  if (!value.is_object()) return std::unexpected(std::string("the body is not a JSON object"));
   return std::move(value.get_object());
 }
 
@@ -197,7 +197,7 @@ Api::Handled Api::range(Call& call) {
   const bool serializable = fields.flag("serializable");
   if (call.error) co_return to_response(bad_request(*call.error));
   auto revision = node_.machine().revision();
-  tl::expected<RangeOutcome, Refusal> outcome;
+  std::expected<RangeOutcome, Refusal> outcome;
   if (serializable) {
     outcome = node_.machine().range(request);
   } else {

@@ -3,8 +3,8 @@
 
 #include <boost/json.hpp>
 #include <cstdint>
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "consensus/machine/command.hpp"
 #include "consensus/machine/outcome.hpp"

@@ -15,7 +15,7 @@ namespace {
 using model::WrittenTime;
 using std::chrono::microseconds;
 using std::chrono::minutes;
-using Parsed = tl::expected<std::optional<WrittenTime>, std::string>;
+using Parsed = std::expected<std::optional<WrittenTime>, std::string>;
 
 constexpr std::size_t kLongest = 64;
 constexpr std::chrono::days kFarthest{1'000'000};  // years of more than four digits cannot be written down
@@ -106,7 +106,7 @@ std::optional<std::array<int, 3>> three_numbers(std::string_view word, char sepa
   return numbers;
 }
 
-using Date = tl::expected<std::optional<std::chrono::local_days>, std::string>;
+using Date = std::expected<std::optional<std::chrono::local_days>, std::string>;
 
 // "2030-5-29", "2030/05/29", "29.05.2030"; nothing: the word is no date.
 Date date_in_numbers(std::string_view word) {
@@ -115,10 +115,10 @@ Date date_in_numbers(std::string_view word) {
     if (!parts) continue;
     const auto [first, month, last] = *parts;
     const bool year_first = first > 31;
-    if (separator != '.' && !year_first) return tl::unexpected(std::string("is the day or the month first? Write it as YYYY-MM-DD"));
-    if ((year_first ? first : last) < 100) return tl::unexpected(std::string("write the year with four digits"));
+    if (separator != '.' && !year_first) return std::unexpected(std::string("is the day or the month first? Write it as YYYY-MM-DD"));
+    if ((year_first ? first : last) < 100) return std::unexpected(std::string("write the year with four digits"));
     const auto date = month < 1 || month > 12 ? std::nullopt : date_of(year_first ? first : last, static_cast<unsigned>(month), year_first ? last : first);
-    if (!date) return tl::unexpected(std::string("no such date"));
+    if (!date) return std::unexpected(std::string("no such date"));
     return date;
   }
   return std::nullopt;
@@ -146,12 +146,12 @@ bool is_local_zone(std::string word) {
 // The words of a time, in whatever order they came: "Wed May 29 04:32:00 UTC 2030", "29. May 2030 4:32 pm", "22:00 UTC".
 class TimeWords {
  public:
-  tl::expected<void, std::string> read(const std::vector<std::string>& words) {
+  std::expected<void, std::string> read(const std::vector<std::string>& words) {
     for (std::size_t i = 0; i < words.size(); ++i) {
       const std::string& word = words[i];
       const bool has_suffix = i + 1 < words.size() && (words[i + 1] == "am" || words[i + 1] == "pm");
       const auto date = date_in_numbers(word);
-      if (!date) return tl::unexpected(date.error());
+      if (!date) return std::unexpected(date.error());
       bool is_new = true;
       if (*date) is_new = put(date_, **date);
       else if (word == "today" || word == "tomorrow") is_new = put(days_ahead_, word == "tomorrow" ? 1 : 0);
@@ -163,8 +163,8 @@ class TimeWords {
         is_new = put(clock_, *clock);
         if (has_suffix) ++i;
       } else if (const auto value = number(word.ends_with('.') ? word.substr(0, word.size() - 1) : word)) is_new = *value > 31 ? put(year_, *value) : put(day_, *value);
-      else return tl::unexpected(fmt::format("\"{}\" is not understood{}", word, clock_ || date_ ? "; write a zone as an offset, as in +02:00" : ""));
-      if (!is_new) return tl::unexpected(fmt::format("\"{}\" says for a second time what was said before", word));
+      else return std::unexpected(fmt::format("\"{}\" is not understood{}", word, clock_ || date_ ? "; write a zone as an offset, as in +02:00" : ""));
+      if (!is_new) return std::unexpected(fmt::format("\"{}\" says for a second time what was said before", word));
     }
     return {};
   }
@@ -172,9 +172,9 @@ class TimeWords {
   // `today`: where the time is meant.
   Date date(std::chrono::local_days today) const {
     if (month_ || day_ || year_) {
-      if (!month_ || !day_ || !year_ || date_ || days_ahead_) return tl::unexpected(std::string("a date has a day, a month and a year"));
+      if (!month_ || !day_ || !year_ || date_ || days_ahead_) return std::unexpected(std::string("a date has a day, a month and a year"));
       const auto date = date_of(*year_, *month_, *day_);
-      if (!date) return tl::unexpected(std::string("no such date"));
+      if (!date) return std::unexpected(std::string("no such date"));
       return checked(*date);
     }
     if (date_) return checked(*date_);
@@ -193,7 +193,7 @@ class TimeWords {
     return true;
   }
   Date checked(std::chrono::local_days date) const {
-    if (weekday_ && std::chrono::weekday{date} != *weekday_) return tl::unexpected(std::string("that date is another day of the week"));
+    if (weekday_ && std::chrono::weekday{date} != *weekday_) return std::unexpected(std::string("that date is another day of the week"));
     return date;
   }
 
@@ -205,10 +205,10 @@ class TimeWords {
   std::optional<minutes> offset_;
 };
 
-tl::expected<WrittenTime, std::string> at_local(LocalTime local) {
+std::expected<WrittenTime, std::string> at_local(LocalTime local) {
   const auto moments = to_moments(local);
-  if (moments.empty()) return tl::unexpected(std::string("the local clocks skip this time; give an offset, as in +02:00"));
-  if (moments.size() > 1) return tl::unexpected(std::string("the local clocks show this time twice; give an offset, as in +02:00"));
+  if (moments.empty()) return std::unexpected(std::string("the local clocks skip this time; give an offset, as in +02:00"));
+  if (moments.size() > 1) return std::unexpected(std::string("the local clocks show this time twice; give an offset, as in +02:00"));
   return WrittenTime{moments.front(), offset_at(moments.front())};
 }
 
@@ -249,18 +249,18 @@ std::optional<WrittenTime> relative_or_epoch(std::string_view text, model::WallT
 
 Parsed parse_in_words(std::string_view text, model::WallTime now) {
   const auto given = words_of(text);
-  if (given.empty()) return tl::unexpected(std::string("it is empty"));
+  if (given.empty()) return std::unexpected(std::string("it is empty"));
   TimeWords words;
-  if (const auto read = words.read(given); !read) return tl::unexpected(read.error());
+  if (const auto read = words.read(given); !read) return std::unexpected(read.error());
   const LocalTime there = words.offset() ? LocalTime{now.time_since_epoch() + *words.offset()} : to_local(now);
   const auto today = std::chrono::floor<std::chrono::days>(there);
   const auto date = words.date(today);
-  if (!date) return tl::unexpected(date.error());
-  if (!*date && !words.clock()) return tl::unexpected(std::string("it names no time"));
+  if (!date) return std::unexpected(date.error());
+  if (!*date && !words.clock()) return std::unexpected(std::string("it names no time"));
   const LocalTime meant = LocalTime{date->value_or(today)} + words.clock().value_or(microseconds{0});
   if (words.offset()) return WrittenTime{model::WallTime{meant.time_since_epoch() - *words.offset()}, *words.offset()};
   const auto local = at_local(meant);
-  if (!local) return tl::unexpected(local.error());
+  if (!local) return std::unexpected(local.error());
   return *local;
 }
 
@@ -283,14 +283,14 @@ std::string in_words(std::chrono::seconds distance) {
 
 Parsed parse_schedule(std::string_view text, model::WallTime now) {
   if (text.empty() || text == "now") return std::nullopt;
-  if (text.size() > kLongest) return tl::unexpected(std::string("it is too long"));
+  if (text.size() > kLongest) return std::unexpected(std::string("it is too long"));
   if (const auto time = relative_or_epoch(text, now)) return *time;
-  if (text.starts_with('+')) return tl::unexpected(std::string("write a time from now as in +45s, +10m, +1h30m or +2d, and a zone after its time"));
+  if (text.starts_with('+')) return std::unexpected(std::string("write a time from now as in +45s, +10m, +1h30m or +2d, and a zone after its time"));
   text = without_local_zone(text);
   if (const auto iso = model::parse_written_time(text)) {
     if (iso->offset) return *iso;
     const auto local = at_local(LocalTime{iso->at.time_since_epoch()});
-    if (!local) return tl::unexpected(local.error());
+    if (!local) return std::unexpected(local.error());
     return *local;
   }
   return parse_in_words(text, now);

@@ -1,10 +1,10 @@
 // When something is to happen, as an operator writes it.
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "model/timestamp.hpp"
 
@@ -16,7 +16,7 @@ namespace matriarch::ctl {
 //
 // Refused, with the reason: what is ambiguous (05/06/2030, a bare number), zones other than offsets, UTC, GMT, Z and the
 // local one, and local times that do not exist or exist twice.
-tl::expected<std::optional<model::WrittenTime>, std::string> parse_schedule(std::string_view text, model::WallTime now);
+std::expected<std::optional<model::WrittenTime>, std::string> parse_schedule(std::string_view text, model::WallTime now);
 
 // "2030-03-04T04:30:00+01:00, in 3 h 12 min" and the same in UTC: what was understood, for the operator to check.
 std::string explain_schedule(const model::WrittenTime& time, model::WallTime now);

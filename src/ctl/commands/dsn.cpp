@@ -88,7 +88,7 @@ std::vector<model::MemberView> members_in_dsn(const model::Cluster& cluster, con
   auto views = model::describe_members(cluster);
   std::erase_if(views, [&](const model::MemberView& view) {
     return !view.address ||
-           (request.member ? view.member->name.text != *request.member : std::ranges::count(chosen, view.member) == 0);
+           (request.member ? view.member->name.text != *request.member : !std::ranges::contains(chosen, view.member));
   });
   if (views.empty()) throw Failure{"Can not find a suitable member"};
   if (!request.finds_by_itself()) views.erase(views.begin() + 1, views.end());

@@ -146,7 +146,7 @@ void check_options(const Arguments& arguments, const GenerateOptions& options, c
   };
   const std::string takes = fmt::format(" {} ", row.takes);
   for (const auto& [name, is_given] : given) {
-    const bool fits = takes.find(fmt::format(" {} ", name)) != std::string::npos;
+    const bool fits = takes.contains(fmt::format(" {} ", name));
     if (is_given && !fits) arguments.fail(fmt::format("Option '{}' has no meaning for {}.", name, row.name));
   }
   if (options.follow && !options.output) arguments.fail("Option '--follow' needs '--output FILE'.");
@@ -297,7 +297,7 @@ routers::Render pgbouncer_render(const GenerateOptions& options, std::uint16_t p
   return [=](ClusterMonitor& monitor, const Learnt& learnt) -> model::Result<std::string> {
     const auto targets = monitor.targets(options.databases.empty() ? std::nullopt : std::optional(lag));
     if (!targets)
-      return tl::unexpected(std::string("no member says that it is the primary: see `matriarch why-no-leader`"));
+      return std::unexpected(std::string("no member says that it is the primary: see `matriarch why-no-leader`"));
     const std::string ca_file =
         options.ca_file && !monitor.authority().empty() ? monitor.authority() : options.ca_file.value_or("");
     const std::string text = routers::pgbouncer_file(
@@ -358,7 +358,7 @@ std::function<model::Result<void>()> reload_by_shell(const std::optional<std::st
     const auto result =
         system::run({.argv = {"/bin/sh", "-c", line}, .captures_output = false}, std::chrono::seconds(30));
     if (const std::string wrong = failure_of(result); !wrong.empty())
-      return tl::unexpected(fmt::format("`{}` failed: {}", line, wrong));
+      return std::unexpected(fmt::format("`{}` failed: {}", line, wrong));
     return {};
   };
 }
@@ -443,7 +443,7 @@ int run_generate(Context& context, Words words) {
   if (options.follow && context.answers_in_json())
     arguments.fail("Option '--follow' never ends, and has no result for '--json'.");
   if (options.output) require_regular_file(*options.output);
-  const bool names_members = row.takes.find("--from") != std::string_view::npos;
+  const bool names_members = row.takes.contains("--from");
   if (!names_members) {
     const std::string text = fixed_text(context, arguments, options, row);
     const bool has_token =

@@ -59,7 +59,7 @@ Remains remains_of(Context& context, const model::Cluster& cluster, const model:
   const bool has_row = entries.contains(name) ? !entries.at(name).is_removed() : !in_store->is_witness;
   return {.in_store = in_store != nullptr,
           .vote = in_store != nullptr && in_store->votes,
-          .slot = has_row && std::ranges::count(cluster.status.retain_slots, model::slot_name_of(name)) > 0,
+          .slot = has_row && std::ranges::contains(cluster.status.retain_slots, model::slot_name_of(name)),
           .row = has_row};
 }
 

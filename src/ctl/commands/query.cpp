@@ -46,7 +46,7 @@ std::string text_of(Context& context, const std::string& file) {
 }
 
 // A member that answers; of a role the first one does, unless the tool speaks for Patroni's, which tries one alone.
-tl::expected<StatementAnswer, StatementFailure> ask(Context& context, const std::string& cluster_name, const Question& question) {
+std::expected<StatementAnswer, StatementFailure> ask(Context& context, const std::string& cluster_name, const Question& question) {
   const auto cluster = context.read(cluster_name);
   const auto views = model::describe_members(*cluster);
   const auto chosen = members_with(*cluster, question.filter);
@@ -66,10 +66,10 @@ tl::expected<StatementAnswer, StatementFailure> ask(Context& context, const std:
       if (!superuser.password.empty()) answer = context.run_statement(conninfo, question.sql, question.in_recovery());
     }
     if (answer || answer.error().at == At::kStatement) return answer;
-    if (!context.strict()) return answer.error().at == At::kChoice ? tl::unexpected(failure) : answer;
+    if (!context.strict()) return answer.error().at == At::kChoice ? std::unexpected(failure) : answer;
     failure.what = fmt::format("{}: {}", view.member->name.text, answer.error().what);
   }
-  return tl::unexpected(failure);
+  return std::unexpected(failure);
 }
 
 // Patroni prints a failure as a row, and goes on as if nothing had happened.

@@ -169,8 +169,7 @@ int run_report(Context& context, Words words) {
   if (names.size() > 1)
     arguments.fail(fmt::format("Got unexpected extra argument ({}). The file is named with --output", names[1]));
   std::string time = stamp(context.wall_now()), cluster_name;
-  std::ranges::replace_if(
-      time, [](char c) { return c == ' ' || c == ':'; }, '-');
+  std::ranges::replace_if(time, [](char c) { return c == ' ' || c == ':'; }, '-');
   const std::string file = output.value_or(fmt::format("matriarch-report-{}.tar.gz", time));
   ReportArchive archive(file);
   context.streams().out_is_terminal = false;  // no colours in files

@@ -17,7 +17,7 @@ void forget_lost_routers(Context& context, const operations::Renewal& renewal) {
   const auto view = context.read(context.cluster_name({}));
   Changes changes(context, false);
   for (const model::Router& router : model::routers_in(view->configuration())) {
-    const bool is_cut_off = renewal.only_finishes && std::ranges::count(renewal.without, router.name) > 0;
+    const bool is_cut_off = renewal.only_finishes && std::ranges::contains(renewal.without, router.name);
     const bool is_orphan =
         !renewal.only_finishes && !router.beside.empty() && view->find(model::MemberName(router.beside)) == nullptr;
     if (!is_cut_off && !is_orphan) continue;

@@ -176,7 +176,8 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
 
   if (has != wanted) {
     changes.make("write matriarch.vip in " + files.configuration, [&] {
-      const auto before = system::read_file(files.configuration, 1 << 20).map_error(&system::SystemError::message);
+      const auto before =
+          system::read_file(files.configuration, 1 << 20).transform_error(&system::SystemError::message);
       const auto text = setup::with_own_section(value_of(before), "vip", wanted);
       if (!text) throw Failure{fmt::format("matriarch.vip cannot be changed line by line in {}", files.configuration)};
       value_of(host::write_for_service(files.configuration, *text));

@@ -106,7 +106,7 @@ int run_store_move(Context& context, Words words) {
   add_attached(arguments, options.attached);
   arguments.parse(std::move(words));
   if (!options.to && !options.finish && !options.rollback) arguments.fail("Missing option '--to'.");
-  if (options.to && std::ranges::count(stores, *options.to) == 0)
+  if (options.to && !std::ranges::contains(stores, *options.to))
     arguments.fail_choice("'--to'", *options.to, fmt::format("'{}'", fmt::join(stores, "', '")));
   if (options.finish && options.rollback) arguments.fail("--finish does not go with --rollback");
   for (const std::string& pair : keys) {

@@ -35,7 +35,7 @@ int show_certificates(Context& context) {
     const bool is_sound = validity && validity->ends > now;
     are_sound = are_sound && is_sound;
     const std::string until = validity ? fmt::format("{:%Y-%m-%d}", validity->ends) : "unreadable";
-    const auto hosts = setup::read_pem(one.certfile).map(setup::hosts_in).value_or(setup::TlsNames());
+    const auto hosts = setup::read_pem(one.certfile).transform(setup::hosts_in).value_or(setup::TlsNames());
     all.push_back(boost::json::object{{"use", one.what},
                                       {"file", one.certfile},
                                       {"ends", until},
@@ -91,9 +91,9 @@ void require_that_nothing_else_needs(const std::string& keyfile, const model::Se
 
 // Warns of names that the renewed certificate lacks: a client that verifies such a name will fail.
 void name_dropped_hosts(Context& context, const std::string& file, const std::string& renewed) {
-  auto dropped = setup::read_pem(file).map(setup::hosts_in).value_or(setup::TlsNames());
+  auto dropped = setup::read_pem(file).transform(setup::hosts_in).value_or(setup::TlsNames());
   const auto kept = setup::hosts_in(renewed);
-  std::erase_if(dropped, [&](const std::string& host) { return std::ranges::count(kept, host) > 0; });
+  std::erase_if(dropped, [&](const std::string& host) { return std::ranges::contains(kept, host); });
   if (dropped.empty()) return;
   fmt::print(context.progress(),
              "Warning: the new {0} is not for {1}. If clients connect by that: tls renew --tls-name {1}\n", file,

@@ -32,12 +32,12 @@ bool is_quoted(std::string_view text) { return text.starts_with('"') || text.sta
 
 // The text behind the equals sign is YAML, so that "on" and 5 are what they look like. What YAML takes for a sign of its own
 // ("%m [%p] ", "!aNULL:HIGH", "*", "a #b"), and what no setting of PostgreSQL can be (a list, a mapping), is meant as text.
-tl::expected<json::value, std::string> value_of(std::string_view written, bool is_setting) {
+std::expected<json::value, std::string> value_of(std::string_view written, bool is_setting) {
   const auto text = settings::trimmed(written);
   const bool means_nothing = text.empty() || text == "~" || text == "null" || text == "Null" || text == "NULL";
   const auto read = settings::parse_yaml(written, {});
   const bool is_collection = text.starts_with('[') || text.starts_with('{');
-  if (!read && is_collection && !is_setting) return tl::unexpected(settings::to_sentence(read.error()));
+  if (!read && is_collection && !is_setting) return std::unexpected(settings::to_sentence(read.error()));
   const json::value value = read ? read->value : json::value(nullptr);
   const bool is_cut = value.is_string() && !is_quoted(text) && value.get_string() != text;
   const bool is_time = value.is_number() && text.find(':') != std::string_view::npos;  // 12:30 is 750 in YAML 1.1
@@ -84,17 +84,17 @@ void remove_other_spellings(json::object& document, std::vector<std::string> pat
 
 }  // namespace
 
-tl::expected<void, std::string> set_value(json::object& document, std::string_view assignment) {
+std::expected<void, std::string> set_value(json::object& document, std::string_view assignment) {
   const auto equals = assignment.find('=');
-  if (equals == std::string_view::npos) return tl::unexpected(fmt::format("Invalid parameter setting {}", assignment));
+  if (equals == std::string_view::npos) return std::unexpected(fmt::format("Invalid parameter setting {}", assignment));
   const auto key = settings::trimmed(assignment.substr(0, equals));
-  if (const auto wrong = settings::why_not_text(key)) return tl::unexpected(fmt::format("Invalid parameter setting: the name {}", *wrong));
+  if (const auto wrong = settings::why_not_text(key)) return std::unexpected(fmt::format("Invalid parameter setting: the name {}", *wrong));
   const auto path = path_of(key);
   const auto written = assignment.substr(equals + 1);
-  if (const auto wrong = settings::why_not_text(written)) return tl::unexpected(fmt::format("Invalid parameter setting {}: the value {}", key, *wrong));
+  if (const auto wrong = settings::why_not_text(written)) return std::unexpected(fmt::format("Invalid parameter setting {}: the value {}", key, *wrong));
   const bool is_setting = path.size() == 3 && path[0] == "postgresql" && path[1].starts_with("parameters");
   auto value = value_of(written, is_setting);
-  if (!value) return tl::unexpected(fmt::format("{}: {}", key, value.error()));
+  if (!value) return std::unexpected(fmt::format("{}: {}", key, value.error()));
   if (is_setting && (value->is_bool() || value->is_number()) && takes_text(path.back())) *value = json::string(settings::trimmed(written));
   if (is_setting) remove_other_spellings(document, path);
   const bool is_empty = value->is_string() && value->get_string().empty();
@@ -103,10 +103,10 @@ tl::expected<void, std::string> set_value(json::object& document, std::string_vi
   return {};
 }
 
-tl::expected<json::object, std::string> parse_mapping(std::string_view text, std::string_view name) {
+std::expected<json::object, std::string> parse_mapping(std::string_view text, std::string_view name) {
   auto document = settings::parse_yaml(text, name);
-  if (!document) return tl::unexpected(settings::to_sentence(document.error()));
-  if (!document->value.is_object()) return tl::unexpected(fmt::format("{}: the configuration must be a mapping of keys to values", name));
+  if (!document) return std::unexpected(settings::to_sentence(document.error()));
+  if (!document->value.is_object()) return std::unexpected(fmt::format("{}: the configuration must be a mapping of keys to values", name));
   return std::move(document->value.get_object());
 }
 

@@ -59,7 +59,7 @@ model::HbaLogin hba_login(const json::object& needed, const json::object& server
           .may_use_tls = sslmode != "disable" && field_at(server, "takes_tls", true),
           .may_be_plain = sslmode != "require" && !sslmode.starts_with("verify"),
           .has_password = flag_at(needed, "has_password"),
-          .has_md5_verifier = std::ranges::count(field_at<std::vector<std::string>>(server, "md5_users"), user) > 0,
+          .has_md5_verifier = std::ranges::contains(field_at<std::vector<std::string>>(server, "md5_users"), user),
           .has_certificate = flag_at(needed, "has_certificate"),
           .is_from_same_host = is_its_own};
 }
@@ -114,13 +114,12 @@ std::vector<HbaTrouble> troubles_of_router(const model::Router& router, const mo
   }
   const auto widened = access.widened_lines(before);
   for (const std::string& line : access.widened_lines(after)) {
-    if (std::ranges::count(widened, line) > 0) continue;
+    if (std::ranges::contains(widened, line)) continue;
     troubles.push_back({.what = fmt::format("would lock out the clients of {} on other hosts", router.title()),
                         .why = fmt::format("it cannot know the addresses of '{}', and would apply that to all", line)});
   }
   auto bypasses = access.bypasses(after);
-  std::erase_if(bypasses,
-                [old = access.bypasses(before)](const auto& one) { return std::ranges::count(old, one) > 0; });
+  std::erase_if(bypasses, [old = access.bypasses(before)](const auto& one) { return std::ranges::contains(old, one); });
   if (!bypasses.empty())
     troubles.push_back({true, fmt::format("would not hold at {}, which would still let in", router.title()),
                         model::first_few(bypasses)});

@@ -33,7 +33,7 @@ bool has_line_in_file(const ClusterHba& hba, const std::string& member) {
 bool will_get_line(const ClusterHba& hba, const std::string& member) {
   return std::ranges::any_of(hba_lists(hba), [&](const HbaList& list) {
     const auto has = [&](const std::string& line) {
-      return std::ranges::count(list.lines, line) > 0 || (list.found.contains(line) && !list.found.at(line).empty());
+      return std::ranges::contains(list.lines, line) || (list.found.contains(line) && !list.found.at(line).empty());
     };
     return list.used_by.contains(member) && std::ranges::any_of(hba.sought, has);
   });
@@ -75,7 +75,7 @@ std::string HbaTrial::refusals(const std::string& cluster_name) const {
     for (const std::string& member : judges) {
       const json::array *was = refused_by(before_, member), *is = refused_by(now, member);
       if (is == nullptr || is->size() <= was->size()) continue;
-      const auto news = std::ranges::find_if(*is, [&](const auto& why) { return std::ranges::count(*was, why) == 0; });
+      const auto news = std::ranges::find_if(*is, [&](const auto& why) { return !std::ranges::contains(*was, why); });
       return fmt::format("PostgreSQL on {} refuses the new pg_hba.conf: {}", member,
                          cell_text(news != is->end() ? *news : is->back()));
     }

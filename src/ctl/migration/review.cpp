@@ -124,7 +124,7 @@ boost::json::object without_scripts_of_package(boost::json::object tree) {
 bool names_program_of_patroni(std::string_view text) {
   constexpr std::array kNames{"/usr/share/patroni/", "patronictl", "patroni_barman", "patroni_wale_restore",
                               "patroni_aws"};
-  return std::ranges::any_of(kNames, [&](const char* name) { return text.find(name) != std::string_view::npos; });
+  return std::ranges::any_of(kNames, [&](const char* name) { return text.contains(name); });
 }
 
 // The values are not shown: a command may hold a password.

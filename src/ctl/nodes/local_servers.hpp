@@ -1,9 +1,9 @@
 // How `create --from` reaches a server that nobody manages yet: node/ brings the database client.
 #pragma once
 
+#include <expected>
 #include <functional>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "ctl/migration/remark.hpp"
 #include "model/cluster.hpp"

@@ -69,7 +69,7 @@ CommandServices::InStore<void> CommandServices::write_ledger(model::Ledger::Kind
     written = context_.wait(context_.store(cluster_).write_ledger(kind, ledger, context_.store_timeout()));
   };
   if (!context_.asks_member()) co_await between_handlers(std::move(work));
-  co_return written.map([](model::Revision) {});
+  co_return written.transform([](model::Revision) {});
 }
 
 CommandServices::InStore<void> CommandServices::write_config(operations::View over, boost::json::object document) {
@@ -79,20 +79,20 @@ CommandServices::InStore<void> CommandServices::write_config(operations::View ov
   };
   co_await between_handlers(std::move(work));
   if (failure.empty()) co_return ports::StoreResult<void>();
-  co_return tl::unexpected(ports::StoreError{ports::StoreFailure::kUnknown, failure});
+  co_return std::unexpected(ports::StoreError{ports::StoreFailure::kUnknown, failure});
 }
 
 CommandServices::InStore<void> CommandServices::replace_initialize(operations::View over, std::string text) {
   const auto written = co_await context_.store(cluster_).replace_initialize(std::move(text), over->initialize_revision,
                                                                             context_.store_timeout());
-  co_return written.map([](model::Revision) {});
+  co_return written.transform([](model::Revision) {});
 }
 
 model::Result<ports::Store*> CommandServices::next_store() {
   try {
     return &context_.next_store();
   } catch (const Failure& failure) {
-    return tl::unexpected(failure.text);
+    return std::unexpected(failure.text);
   }
 }
 
@@ -101,7 +101,7 @@ CommandServices::Answered CommandServices::call(std::string api_url, operations:
                call.timeout};
   request.with_login = call.with_login;
   auto answer = co_await context_.begin_call(std::move(request));
-  if (!answer) co_return tl::unexpected(describe(answer));
+  if (!answer) co_return std::unexpected(describe(answer));
   co_return operations::Answer{answer->status, std::move(answer->body)};
 }
 

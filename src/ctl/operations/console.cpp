@@ -185,7 +185,7 @@ bool OperationOptions::is_repetition_of(const Operation& found, const std::vecto
 
 void note_answers(Tally& tally, const Operation& operation) {
   for (const auto& [name, answer] : operation.news.answers) {
-    tally.note(name, answer.status == 0 ? CallResult(tl::unexpected(net::NetError{.what = answer.text}))
+    tally.note(name, answer.status == 0 ? CallResult(std::unexpected(net::NetError{.what = answer.text}))
                                         : CallResult(net::HttpResponse{.status = answer.status, .body = answer.text}));
   }
 }

@@ -21,10 +21,10 @@ std::string as_typed(std::string text) {
 // What --scheduled reads, and its forms for the past: "-1h", "yesterday 14:00".
 model::Result<model::WallTime> read_time(const std::string& text, model::WallTime now) {
   const auto read = [](const std::string& written, model::WallTime then) {
-    return parse_schedule(written, then).map([&](const auto& time) { return time ? time->at : then; });
+    return parse_schedule(written, then).transform([&](const auto& time) { return time ? time->at : then; });
   };
   if (text.starts_with('-'))
-    return read("+" + text.substr(1), now).map([&](model::WallTime ahead) { return now - (ahead - now); });
+    return read("+" + text.substr(1), now).transform([&](model::WallTime ahead) { return now - (ahead - now); });
   if (boost::icontains(text, "yesterday"))
     return read(boost::ireplace_first_copy(text, "yesterday", "today"), now - std::chrono::days(1));
   return read(text, now);
@@ -33,7 +33,7 @@ model::Result<model::WallTime> read_time(const std::string& text, model::WallTim
 bool is_meant_as_time(const std::string& text) {
   constexpr std::array kDays{"mon", "tue", "wed", "thu", "fri", "sat", "sun", "today", "yesterday"};
   const bool names_a_day = std::ranges::any_of(kDays, [&](const char* day) { return boost::istarts_with(text, day); });
-  return text.find_first_of("0123456789+-@") == 0 || (names_a_day && text.find(':') != std::string::npos);
+  return text.find_first_of("0123456789+-@") == 0 || (names_a_day && text.contains(':'));
 }
 
 RecoveryTarget restore_point(const std::string& name, const Arguments& arguments) {

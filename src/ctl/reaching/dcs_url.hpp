@@ -2,9 +2,9 @@
 #pragma once
 
 #include <boost/json.hpp>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace matriarch::ctl {
 
@@ -17,7 +17,7 @@ struct DcsUrl {
 };
 
 // [SCHEME://][HOST][:PORT][/NAMESPACE]; without a scheme the port decides. The error is the sentence for the operator.
-tl::expected<DcsUrl, std::string> parse_dcs_url(std::string_view text);
+std::expected<DcsUrl, std::string> parse_dcs_url(std::string_view text);
 
 // Puts the store into a configuration: sections of other stores go, TLS and credentials of a section of the same kind stay.
 void apply_dcs_url(const DcsUrl& url, boost::json::object& configuration);

@@ -46,13 +46,13 @@ class HttpCalls final : public MemberCalls {
 
   boost::asio::awaitable<net::NetResult<net::HttpResponse>> call(Call call) override {
     const auto url = net::parse_http_url(call.api_url, 8008);
-    if (!url) co_return tl::unexpected(bad_url(call.api_url));
+    if (!url) co_return std::unexpected(bad_url(call.api_url));
     // Who follows a member asks ten times a second, and a handshake costs both sides more than the answer. Nothing else
     // takes a kept connection: had the member closed it, nobody would know whether the request was carried out.
     const bool keeps = call.method == "GET";
     const auto kept = keeps ? kept_.find(call.api_url) : kept_.end();
     const auto client = kept != kept_.end() ? kept->second : client_for(*url, call.authority);
-    if (!client) co_return tl::unexpected(client.error());
+    if (!client) co_return std::unexpected(client.error());
     if (keeps && kept_.size() >= kMostKept) kept_.clear();
     if (keeps) kept_[call.api_url] = *client;
     const bool repeatable = call.method == "GET" || call.method == "DELETE";
@@ -71,7 +71,7 @@ class HttpCalls final : public MemberCalls {
     net::TcpEndpoint endpoint{.host = url.host, .port = url.port};
     if (url.is_tls) {
       auto tls = net::make_client_context(authority.empty() ? tls_settings_ : net::TlsClientSettings{.cafile = authority});
-      if (!tls) return tl::unexpected(tls.error());
+      if (!tls) return std::unexpected(tls.error());
       endpoint.tls = *tls;
     }
     return std::make_shared<net::HttpClient>(executor_, endpoint);

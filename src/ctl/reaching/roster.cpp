@@ -9,7 +9,7 @@ StoreAnswer<void> change_roster(Context& context, const std::string& cluster_nam
   constexpr int kMostWrites = 5;
   for (int attempt = 1;; ++attempt) {
     const auto read = context.try_read(cluster_name);
-    if (!read) return tl::unexpected(read.error().what);
+    if (!read) return std::unexpected(read.error().what);
     model::Cluster cluster = **read;
     change(cluster);
     if (cluster.roster == (*read)->roster) return {};
@@ -17,7 +17,7 @@ StoreAnswer<void> change_roster(Context& context, const std::string& cluster_nam
         context.wait(context.store(cluster_name).write_roster(cluster.roster, context.store_timeout()));
     if (written) return {};
     if (written.error().failure == ports::StoreFailure::kRejected || attempt == kMostWrites)
-      return tl::unexpected(written.error().what);
+      return std::unexpected(written.error().what);
   }
 }
 

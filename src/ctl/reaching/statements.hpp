@@ -5,12 +5,12 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/json.hpp>
 #include <chrono>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "ports/sql_session.hpp"
@@ -32,7 +32,7 @@ struct StatementFailure {
 
 // `conninfo`: libpq's keywords. `in_recovery`: what the server must be; nothing: anything. Blocks, at most for the connection's
 // timeout and as long as the statement takes.
-using RunStatement = std::function<tl::expected<StatementAnswer, StatementFailure>(const std::map<std::string, std::string>& conninfo,
+using RunStatement = std::function<std::expected<StatementAnswer, StatementFailure>(const std::map<std::string, std::string>& conninfo,
                                                                                    const std::string& sql, std::optional<bool> in_recovery)>;
 
 using ports::OpenSession;

@@ -3,16 +3,16 @@
 
 #include <boost/json/value.hpp>
 #include <cstddef>
+#include <expected>
 #include <functional>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "model/settings.hpp"
 
 namespace matriarch::ctl {
 
 template <typename T>
-using StoreAnswer = tl::expected<T, std::string>;  // the error is for the operator
+using StoreAnswer = std::expected<T, std::string>;  // the error is for the operator
 
 struct StoreOperations {
   std::function<StoreAnswer<boost::json::value>()> status;

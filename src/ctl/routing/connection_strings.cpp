@@ -244,7 +244,7 @@ WayIn way_in_named(std::string_view name, std::optional<model::PoolMode> pool,
   for (const model::Router& router : meant) {
     model::HostPort address = router.address_for_clients();
     if (members.wanted == Wanted::kStandby) ++address.port;
-    if (std::ranges::count(way.addresses, address) == 0) way.addresses.push_back(address);
+    if (!std::ranges::contains(way.addresses, address)) way.addresses.push_back(address);
   }
   if (members.wanted == Wanted::kStandby) way.wanted = Wanted::kAny;  // the port has chosen
   return way;

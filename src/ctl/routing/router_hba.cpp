@@ -29,7 +29,7 @@ void judge_trust(Context& context, const RouterObjections& against, const model:
   }
   Words lines;
   for (const auto& [line, members] : against.trusting) {
-    if (std::ranges::count(accepted, line) == 0)
+    if (!std::ranges::contains(accepted, line))
       lines.push_back(fmt::format("{}    (on {})", line, fmt::join(members, ", ")));
     router.trusted_lines.push_back(line);
   }
@@ -49,7 +49,7 @@ void judge_bypasses(Context& context, const RouterObjections& against, const Wor
                     Router& router) {
   router.bypasses.assign(against.bypasses.begin(), against.bypasses.end());
   Words fresh = router.bypasses;
-  std::erase_if(fresh, [&](const std::string& one) { return std::ranges::count(accepted, one) > 0; });
+  std::erase_if(fresh, [&](const std::string& one) { return std::ranges::contains(accepted, one); });
   if (fresh.empty()) return;
   const std::string danger = fmt::format(
       "HAProxy sees only a client's address, and the server only HAProxy's. So these would get in through {}, though "

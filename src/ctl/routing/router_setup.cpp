@@ -155,7 +155,7 @@ void choose_address(const RouteOptions& options, const RouterService& service, b
                                                                            : *options.listen;
   // The members ask and pause it, so they must reach it where it listens.
   const bool is_at_one = !router.listen.empty() && !router.is_only_for_its_host();
-  if (is_at_one && (std::ranges::count(host::own_addresses(), router.listen) == 0 ||
+  if (is_at_one && (!std::ranges::contains(host::own_addresses(), router.listen) ||
                     options.address.value_or(router.listen) != router.listen))
     throw Failure{fmt::format("--listen {} must be an address of this host, and the one of --address", router.listen)};
   if (options.address || !is_listed || is_at_one)
@@ -263,7 +263,7 @@ std::pair<std::string, std::string> route_by_service(Context& context, const Rou
   // Two hosts may have one short name, and would take each other's login.
   const bool is_here =
       host == own_name ||
-      (own_name.empty() && (!is_listed || std::ranges::count(host::own_addresses(), before.address.host) > 0));
+      (own_name.empty() && (!is_listed || std::ranges::contains(host::own_addresses(), before.address.host)));
   if (!is_here && !(options.removes && options.name)) {
     if (!own_name.empty())
       throw Failure{fmt::format("the router of this host is named {}: leave --name out", own_name)};

@@ -130,7 +130,7 @@ bool RouterService::put(const std::string& path, const std::string& text, mode_t
     const fs::path directory = fs::path(path).parent_path();
     std::error_code shown_below;
     if (fs::create_directory(directory, shown_below)) fs::permissions(directory, fs::perms(0755), shown_below);
-    value_of(system::write_atomically(path, text, mode).map_error(&system::SystemError::message));
+    value_of(system::write_atomically(path, text, mode).transform_error(&system::SystemError::message));
     if ((mode & S_IROTH) == 0) value_of(host::give_to_group(path, kRouterUser));
   });
   return true;
@@ -153,7 +153,7 @@ std::vector<std::string> RouterService::follower_line(const Units& units, const 
   std::vector<std::string> line;
   if (!authority.empty()) {
     write("api.crt",
-          value_of(system::read_file(authority, kLongestRouterFile).map_error(&system::SystemError::message)));
+          value_of(system::read_file(authority, kLongestRouterFile).transform_error(&system::SystemError::message)));
     line = {"/usr/bin/env", fmt::format("PATRONI_CTL_CACERT={}", file("api.crt"))};
   }
   line.push_back(fs::read_symlink("/proc/self/exe"));

@@ -25,7 +25,7 @@ constexpr off_t kEndOfLog = 512 << 10;
 // refused: the server's user says where its logs are, and must not make root pack such a file.
 system::SystemResult<std::string> read_end(const std::string& path, bool may_be_roots) {
   const system::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  struct stat status {};
+  struct stat status{};
   if (!file || ::fstat(file.get(), &status) != 0) return system::failed("open", path);
   if (!S_ISREG(status.st_mode) || (status.st_uid == 0 && !may_be_roots))
     return system::failed_with(EPERM, path + " is no log of the service");
@@ -43,10 +43,10 @@ system::SystemResult<std::string> read_end(const std::string& path, bool may_be_
 ReportArchive::ReportArchive(const std::string& file) : file_(std::filesystem::absolute(file)) {
   std::string pattern = std::filesystem::temp_directory_path() / "matriarch-XXXXXX";
   if (::mkdtemp(pattern.data()) == nullptr)
-    throw Failure{system::failed("create", pattern).value().message() + "; set TMPDIR"};
+    throw Failure{system::failed("create", pattern).error().message() + "; set TMPDIR"};
   scratch_ = pattern;
   if (system::Fd(::open(file_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600))) return;
-  const std::string why = system::failed("create", file).value().message();
+  const std::string why = system::failed("create", file).error().message();
   ::rmdir(pattern.c_str());
   throw Failure{why + "; name another file with --output"};
 }
@@ -64,7 +64,7 @@ void ReportArchive::add(const std::string& name, const std::string& text) {
   std::ofstream file(path);
   file << (document ? model::write_json(redaction.of_document(*document), model::JsonSpacing::kSpaced) + "\n"
                     : redaction.of_text(text));
-  if (!file.flush()) throw Failure{system::failed("write", path.native()).value().message() + "; set TMPDIR"};
+  if (!file.flush()) throw Failure{system::failed("write", path.native()).error().message() + "; set TMPDIR"};
 }
 
 void ReportArchive::add_end_of(const std::string& name, const std::filesystem::path& log) {

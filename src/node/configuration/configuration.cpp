@@ -62,14 +62,14 @@ void Configuration::clear_environment() const {
   for (const auto& name : loaded_.consumed) ::unsetenv(name.c_str());
 }
 
-tl::expected<Configuration, std::string> Configuration::read(const std::string& path, settings::Purpose purpose) {
+std::expected<Configuration, std::string> Configuration::read(const std::string& path, settings::Purpose purpose) {
   return read(settings::LocalSource{.path = path == kEnvironment ? "" : path, .environment = process_environment()}, purpose);
 }
 
-tl::expected<Configuration, std::string> Configuration::read(settings::LocalSource source, settings::Purpose purpose) {
+std::expected<Configuration, std::string> Configuration::read(settings::LocalSource source, settings::Purpose purpose) {
   Configuration configuration;
   configuration.source_ = std::move(source);
-  if (const auto why = why_unusable(configuration.source_.path, configuration.source_.environment)) return tl::make_unexpected(*why);
+  if (const auto why = why_unusable(configuration.source_.path, configuration.source_.environment)) return std::unexpected(*why);
   configuration.circumstances_.purpose = purpose;
   std::vector<std::string> troubles;
   if (purpose == settings::Purpose::kNode) troubles = configuration.take_cached_document();
@@ -80,7 +80,7 @@ tl::expected<Configuration, std::string> Configuration::read(settings::LocalSour
     made = configuration.make(std::nullopt, true);
     if (made) troubles.push_back(why);
   }
-  if (!made) return tl::make_unexpected(made.error());
+  if (!made) return std::unexpected(made.error());
   for (const auto& directory : run_directories(**made)) {
     if (!configuration.next()) break;
     const auto moved_to = system::read_file(moved_note(directory), 64);
@@ -111,18 +111,18 @@ std::vector<std::string> Configuration::take_cached_document() {
   return {};
 }
 
-tl::expected<std::shared_ptr<const model::Settings>, std::string> Configuration::make(std::optional<boost::json::object> document, bool reread) {
+std::expected<std::shared_ptr<const model::Settings>, std::string> Configuration::make(std::optional<boost::json::object> document, bool reread) {
   settings::Loaded loaded = loaded_;
   if (reread) {
     loaded = settings::load(source_);
-    if (!loaded.usable()) return tl::make_unexpected(lines_of(loaded.complaints));
+    if (!loaded.usable()) return std::unexpected(lines_of(loaded.complaints));
     if (settings_) settings::keep_until_restart(loaded_.raw, loaded.raw, loaded.complaints);
   }
   settings::DynamicSources dynamic = dynamic_;
   if (document) dynamic.store = std::move(document);
   auto effective = settings::make_settings(loaded, dynamic, circumstances_);
-  if (!effective.usable()) return tl::make_unexpected(lines_of(effective.complaints));
-  if (!effective.rejected.empty()) return tl::make_unexpected(lines_of(effective.rejected));
+  if (!effective.usable()) return std::unexpected(lines_of(effective.complaints));
+  if (!effective.rejected.empty()) return std::unexpected(lines_of(effective.rejected));
   if (reread) noted_programs_ = setup::noted_programs(effective.settings.postgresql.data_dir, loaded.raw);
   if (noted_programs_) effective.settings.postgresql.bin_dir = *noted_programs_;
   static const std::string unit = host::own_unit();
@@ -158,7 +158,7 @@ std::vector<std::string> run_directories(const model::Settings& settings) {
   return {host::usual_run_directory(settings), beside + ".run"};
 }
 
-tl::expected<std::string, std::string> make_run_directory(const model::Settings& settings) {
+std::expected<std::string, std::string> make_run_directory(const model::Settings& settings) {
   std::string why;
   for (const auto& directory : run_directories(settings)) {
     std::error_code error;
@@ -174,7 +174,7 @@ tl::expected<std::string, std::string> make_run_directory(const model::Settings&
     }
     return directory;
   }
-  return tl::make_unexpected("no usable run directory (set run_dir): " + why);
+  return std::unexpected("no usable run directory (set run_dir): " + why);
 }
 
 std::string moved_note(const std::string& run_directory) { return run_directory + "/moved_to"; }

@@ -23,8 +23,8 @@ std::optional<std::string> why_unusable(const std::string& path, const settings:
 class Configuration {
  public:
   // Reads the file (or directory; empty or missing: the environment alone). The error is every complaint, one a line.
-  static tl::expected<Configuration, std::string> read(const std::string& path, settings::Purpose purpose);
-  static tl::expected<Configuration, std::string> read(settings::LocalSource source, settings::Purpose purpose);
+  static std::expected<Configuration, std::string> read(const std::string& path, settings::Purpose purpose);
+  static std::expected<Configuration, std::string> read(settings::LocalSource source, settings::Purpose purpose);
 
   std::shared_ptr<const model::Settings> settings() const { return settings_; }
   // With the store that the cluster is to move to; null: there is none, or this node is there.
@@ -42,7 +42,7 @@ class Configuration {
 
   // The effective settings for a document from the store (nothing: the one accepted last). `reread` reads the local
   // sources again first. On error nothing changes.
-  tl::expected<std::shared_ptr<const model::Settings>, std::string> make(std::optional<boost::json::object> document, bool reread);
+  std::expected<std::shared_ptr<const model::Settings>, std::string> make(std::optional<boost::json::object> document, bool reread);
   // For whatever is made from now on.
   void set_neighbours(model::Neighbours neighbours) { circumstances_.neighbours = neighbours; }
   // How the times in force differ from those that were asked for, as far as that is new since the last call or reading.
@@ -64,7 +64,7 @@ class Configuration {
 // Where the run directory may be: settings.run_dir, else /run/matriarch/SCOPE-NAME, else beside PGDATA.
 std::vector<std::string> run_directories(const model::Settings& settings);
 // The first of them that can be used; created 0700.
-tl::expected<std::string, std::string> make_run_directory(const model::Settings& settings);
+std::expected<std::string, std::string> make_run_directory(const model::Settings& settings);
 
 // Names the section of the store that this node has moved to, while its configuration still has two.
 std::string moved_note(const std::string& run_directory);

@@ -90,7 +90,7 @@ std::vector<std::string> finish_reload(const Configuration& configuration, runti
 
 bool waits_for_restart(const Configuration& configuration, std::string_view section) {
   return std::ranges::any_of(configuration.warnings(), [&](const std::string& warning) {
-    return warning.find(section) != std::string::npos && warning.ends_with(settings::kWaitsForRestart);
+    return warning.contains(section) && warning.ends_with(settings::kWaitsForRestart);
   });
 }
 

@@ -61,7 +61,8 @@ std::optional<std::string> watchdog_is_unusable(const model::WatchdogSettings& w
 template <typename T>
 std::vector<T> kernel_value(const std::string& file) {
   const auto text = system::read_file(file, 256);
-  return text ? std::vector{T{{}, boost::trim_copy(*text)}} : failed_measurement<T>(text.error().message());
+  if (!text) return failed_measurement<T>(text.error().message());
+  return {T{{}, boost::trim_copy(*text)}};
 }
 
 std::vector<checks::FsyncTime> time_disks(const model::Settings& settings) {
@@ -156,7 +157,7 @@ std::vector<HbaLine> configured_hba(const model::Settings& settings) {
   std::vector<HbaLine> rules;
   for (const model::HbaRule& rule : model::parse_hba(lines)) {
     if (!rule.mistake.empty()) continue;
-    const bool has_netmask = rule.network && rule.host.text.find('/') == std::string::npos;
+    const bool has_netmask = rule.network && !rule.host.text.contains('/');
     const std::string address =
         has_netmask ? fmt::format("{}/{}", rule.host.text, rule.fields[4].front().text) : rule.host.text;
     const bool wants_certificate =
@@ -206,7 +207,7 @@ bool is_ending_of_ours(std::string_view ending) {
   constexpr std::array kWhole{"failed",    "matriarch-old", "matriarch-files", "matriarch.copy", "matriarch.discarded",
                               "operation", "verify"};
   constexpr std::array kBeforeNumber{"before-restore-", "before-rollback-", "before-upgrade-to-", "promoted-"};
-  return std::ranges::count(kWhole, ending) > 0 ||
+  return std::ranges::contains(kWhole, ending) ||
          std::ranges::any_of(kBeforeNumber, [&](const char* one) { return ending.starts_with(one); });
 }
 

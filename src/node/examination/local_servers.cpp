@@ -60,13 +60,13 @@ T wait(boost::asio::awaitable<T> work, T answer) {
 model::Result<postgres::Conninfo> socket_of(const std::string& data_dir) {
   const std::string path = data_dir + "/postmaster.pid";
   const auto content = system::read_file(path, kLongestPidFile);
-  if (!content && content.error().code != ENOENT) return tl::unexpected(content.error().message());
+  if (!content && content.error().code != ENOENT) return std::unexpected(content.error().message());
   const auto file = content ? postgres::parse_postmaster_file(*content) : std::nullopt;
   if (!file || file->port == 0)
-    return tl::unexpected(
+    return std::unexpected(
         fmt::format("no server runs on {}: start it, so that it can be asked for its settings", data_dir));
   if (file->socket_directory.empty())
-    return tl::unexpected(fmt::format("the server on {} has no Unix socket (unix_socket_directories)", data_dir));
+    return std::unexpected(fmt::format("the server on {} has no Unix socket (unix_socket_directories)", data_dir));
   postgres::set_libpq_variables_aside();
   return postgres::Conninfo{{"host", file->socket_directory},
                             {"port", std::to_string(file->port)},
@@ -82,7 +82,7 @@ model::Result<json::object> slots_of(const postgres::Conninfo& conninfo) {
       "SELECT slot_name, slot_type, database, plugin FROM pg_catalog.pg_replication_slots WHERE NOT temporary "
       "AND wal_status IS DISTINCT FROM 'lost'",
       std::nullopt);
-  if (!rows) return tl::unexpected(rows.error().what);
+  if (!rows) return std::unexpected(rows.error().what);
   json::object slots;
   for (const auto& row : rows->rows) {
     json::object slot{{"type", row[1].value_or("")}};
@@ -103,7 +103,7 @@ model::Result<std::map<std::string, std::string>> file_settings(const postgres::
       "WHERE f.name IS NOT NULL AND (f.error IS NULL OR f.error = 'setting could not be applied') "
       "AND s.source IS DISTINCT FROM 'command line' ORDER BY lower(f.name::name), f.seqno DESC",
       std::nullopt);
-  if (!rows) return tl::unexpected(rows.error().what);
+  if (!rows) return std::unexpected(rows.error().what);
   std::map<std::string, std::string> settings;
   for (const auto& row : rows->rows) settings[row[0].value_or("")] = row[1].value_or("");
   return settings;
@@ -113,7 +113,7 @@ model::Result<std::map<std::string, std::string>> file_settings(const postgres::
 model::Result<setup::FormerServer> with_databases(postgres::Conninfo conninfo, setup::FormerServer server) {
   const auto databases = postgres::run_statement(
       conninfo, "SELECT datname, datcollate, datctype FROM pg_catalog.pg_database WHERE datallowconn", std::nullopt);
-  if (!databases) return tl::unexpected(databases.error().what);
+  if (!databases) return std::unexpected(databases.error().what);
   std::set<std::string> locales;
   for (const auto& database : databases->rows) {
     locales.insert({database[1].value_or(""), database[2].value_or("")});
@@ -137,27 +137,27 @@ model::Result<setup::FormerServer> with_databases(postgres::Conninfo conninfo, s
 model::Result<setup::FormerServer> describe(const std::string& data_dir) {
   const InTheNameOfPostgres postgres;
   const auto conninfo = socket_of(data_dir);
-  if (!conninfo) return tl::unexpected(conninfo.error());
+  if (!conninfo) return std::unexpected(conninfo.error());
   postgres::Conninfo plain = *conninfo;
   plain.erase("options");  // they would hide settings that are asked for
   auto server = ask_server(std::move(plain), postgres::AccessFiles::kAnywhere);
-  if (!server) return tl::unexpected(server.error());
+  if (!server) return std::unexpected(server.error());
   auto settings = file_settings(*conninfo);
-  if (!settings) return tl::unexpected(settings.error());
+  if (!settings) return std::unexpected(settings.error());
   for (auto& [name, value] : *settings) server->parameters[name] = std::move(value);
   const auto encryption = postgres::run_statement(*conninfo, "SHOW password_encryption", std::nullopt);
-  if (!encryption) return tl::unexpected(encryption.error().what);
+  if (!encryption) return std::unexpected(encryption.error().what);
   server->parameters["password_encryption"] = encryption->rows.at(0).at(0).value_or("");
   const auto places = postgres::run_statement(
       *conninfo, "SELECT l FROM pg_catalog.pg_tablespace, pg_catalog.pg_tablespace_location(oid) AS l WHERE l <> ''",
       std::nullopt);
-  if (!places) return tl::unexpected(places.error().what);
+  if (!places) return std::unexpected(places.error().what);
   std::vector<std::string> tablespaces;
   for (const auto& row : places->rows) tablespaces.push_back(row[0].value_or(""));
   auto slots = slots_of(*conninfo);
-  if (!slots) return tl::unexpected(slots.error());
+  if (!slots) return std::unexpected(slots.error());
   const auto recovers = postgres::run_statement(*conninfo, "SELECT pg_catalog.pg_is_in_recovery()", std::nullopt);
-  if (!recovers) return tl::unexpected(recovers.error().what);
+  if (!recovers) return std::unexpected(recovers.error().what);
   return with_databases(*conninfo, {.is_standby = recovers->rows.at(0).at(0) == "t",
                                     .port = static_cast<std::uint16_t>(std::stoi(conninfo->at("port"))),
                                     .parameters = std::move(server->parameters),
@@ -179,9 +179,9 @@ boost::asio::awaitable<Outcome> make_all(postgres::Conninfo conninfo, model::Pos
 model::Result<void> make_users(const std::string& data_dir, const model::PostgresSettings& agents) {
   const InTheNameOfPostgres postgres;
   const auto conninfo = socket_of(data_dir);
-  if (!conninfo) return tl::unexpected(conninfo.error());
+  if (!conninfo) return std::unexpected(conninfo.error());
   const auto made = wait<Outcome>(make_all(*conninfo, agents), postgres::failure("no answer"));
-  if (!made) return tl::unexpected(made.error().what);
+  if (!made) return std::unexpected(made.error().what);
   return {};
 }
 
@@ -196,13 +196,13 @@ class LibpqSession final : public ctl::SqlSession {
       const bool is_new = !connection_;
       if (is_new) {
         auto opened = co_await postgres::Connection::open(conninfo_, deadline);
-        if (!opened) co_return tl::unexpected(opened.error().what);
+        if (!opened) co_return std::unexpected(opened.error().what);
         connection_ = std::move(*opened);
       }
       auto rows = co_await connection_->query_by_name(sql, deadline);
       if (!connection_->usable()) connection_.reset();
       if (rows) co_return std::move(*rows);
-      if (is_new || connection_ || rows.error().timed_out) co_return tl::unexpected(rows.error().what);
+      if (is_new || connection_ || rows.error().timed_out) co_return std::unexpected(rows.error().what);
     }
   }
 
@@ -217,7 +217,7 @@ model::Result<postgres::ServerDescription> ask_server(postgres::Conninfo conninf
   const auto deadline = std::chrono::steady_clock::now() + kPatience;
   return wait<model::Result<postgres::ServerDescription>>(
       postgres::describe_server(std::move(conninfo), settings::is_controlled, files, deadline),
-      tl::unexpected(std::string("no answer")));
+      std::unexpected(std::string("no answer")));
 }
 
 ctl::LocalServers local_servers() {

@@ -57,7 +57,7 @@ void try_programs(const model::Settings& settings, ctl::Remarks& remarks) {
     const auto program = system::find_program(name);
     if (!program)
       remarks.push_back({"programs", Weight::kNote, fmt::format("{}: {} is missing or not executable", key, name)});
-    else if (program->starts_with("/usr/share/patroni/") || program->find("/patroni_") != std::string::npos)
+    else if (program->starts_with("/usr/share/patroni/") || program->contains("/patroni_"))
       remarks.push_back(
           {"programs", Weight::kNote, fmt::format("{}: {} comes with Patroni: keep that installed", key, *program)});
     else
@@ -71,7 +71,7 @@ ctl::Remark try_login(postgres::Conninfo conninfo, const std::string& where, con
   const auto result = postgres::run_statement(conninfo, "SHOW server_version", std::nullopt);
   if (result) return {"logins", Weight::kFact, login};
   const std::string cause = postgres::causes_in(result.error().what);
-  const bool lacks_password = cause.find("no password supplied") != std::string::npos;
+  const bool lacks_password = cause.contains("no password supplied");
   return {"logins", if_refused,
           fmt::format("{}: {}{}", login, cause, lacks_password ? "; it needs one in postgresql.authentication" : "")};
 }

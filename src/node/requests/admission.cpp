@@ -44,13 +44,13 @@ constexpr int kAttempts = 5;  // while others change the same key
 model::Result<setup::Authority> authority_for_guests(const ports::Snapshot& snapshot) {
   const model::Settings& settings = *snapshot.seen.settings;
   if (settings.authority_keyfile.empty() || settings.restapi.tls.cafile.empty())
-    return tl::unexpected(std::string(
+    return std::unexpected(std::string(
         "this node cannot let others in: it has no authority for certificates (matriarch.authority_keyfile, "
         "restapi.cafile), as clusters made by `matriarch create` have"));
   if (const auto& cluster = snapshot.seen.store.cluster) {
     const json::object& record = cluster->operation.document;
     if (model::text_at(record, "kind") == operations::kRenewal && checks::read_operation(record).is_under_way())
-      return tl::unexpected(
+      return std::unexpected(
           fmt::format("nobody is let in while {} runs: ask for a new token afterwards", operations::kRenewal));
   }
   return setup::read_authority(settings);
@@ -128,7 +128,7 @@ std::optional<Answer> refuse_postgresql(const json::object& guest, const ports::
 model::Result<setup::Subject> subject_for(const json::object& guest, const model::Settings& settings,
                                           const setup::TlsNames& shared) {
   const auto asked = setup::parse_tls_names({model::text_at(guest, "tls_names")});
-  if (!asked) return tl::unexpected(asked.error());
+  if (!asked) return std::unexpected(asked.error());
   const setup::TlsNames own{model::text_at(guest, "address"), model::text_at(guest, "host_name")};
   const std::string name = model::text_at(guest, "name");
   if (model::flag_at(guest, "witness")) return setup::subject_of(name, {own, *asked});
@@ -147,7 +147,7 @@ std::string former_address(const model::Cluster* cluster, const std::string& mem
 model::Result<std::shared_ptr<store::etcd::Client>> Admission::client(const model::Settings& settings) {
   if (client_ && client_made_for_ == settings.store) return client_;
   auto access = store_client_settings(settings, services_.run_directory);
-  if (!access) return tl::unexpected(access.error());
+  if (!access) return std::unexpected(access.error());
   if (client_) client_->close();
   client_made_for_ = settings.store;
   client_ = std::make_shared<store::etcd::Client>(services_.executor, std::move(*access),
@@ -215,7 +215,7 @@ asio::awaitable<model::Result<std::string>> Admission::find_replaced(const json:
   if (!guest.contains("replace")) co_return std::string();
   const std::string named = model::text_at(guest, "replace");
   if (!named.empty()) co_return named;
-  if (cluster == nullptr) co_return tl::unexpected(std::string("this node has not read the store yet: try again"));
+  if (cluster == nullptr) co_return std::unexpected(std::string("this node has not read the store yet: try again"));
   const auto status = co_await ask_for_store_members(services_.run_directory);
   co_return checks::member_to_replace(*cluster, checks::read_store_status(status), model::text_at(guest, "name"));
 }
@@ -223,7 +223,7 @@ asio::awaitable<model::Result<std::string>> Admission::find_replaced(const json:
 // Runs `member remove`, so that all of its refusals hold here too.
 asio::awaitable<model::Result<std::string>> Admission::remove_member(std::string name, bool is_dry_run) {
   if (!host::is_plain_name(name) || name.starts_with('-'))
-    co_return tl::unexpected(std::string("--replace needs the name of a member"));
+    co_return std::unexpected(std::string("--replace needs the name of a member"));
   std::vector<std::string> words{"member", "remove", std::move(name), "--json", is_dry_run ? "--dry-run" : "--force"};
   co_return co_await run_command_(std::move(words), kPatienceWithRemoval);
 }
@@ -232,7 +232,7 @@ asio::awaitable<model::Result<std::string>> Admission::remove_member(std::string
 asio::awaitable<model::Result<json::object>> Admission::note_second_site(
     model::Cluster cluster, setup::Place place, std::shared_ptr<const model::Settings> settings, bool is_dry_run) {
   const auto id = setup::make_password();
-  if (!id || !cluster.config) co_return tl::unexpected(id ? "this cluster has no configuration" : id.error());
+  if (!id || !cluster.config) co_return std::unexpected(id ? "this cluster has no configuration" : id.error());
   const std::string name = "p" + model::lower(id->substr(0, 11));
   const json::object patch = operations::patch_for_second_site(name, as_listed(place, *settings));
   std::vector<std::string> words{"edit-config", "--json", is_dry_run ? "--dry-run" : "--force"};
@@ -242,7 +242,7 @@ asio::awaitable<model::Result<json::object>> Admission::note_second_site(
   model::merge_patch(cluster.config->document, patch);
   json::object dynamic = operations::configuration_of_second_site(cluster, settings->postgresql);
   const auto noted = co_await run_command_(std::move(words), kPatienceWithRemoval);
-  if (!noted) co_return tl::unexpected(noted.error());
+  if (!noted) co_return std::unexpected(noted.error());
   co_return dynamic;
 }
 

@@ -25,7 +25,7 @@ class AgentServices final : public operations::ServicesWithStore {
 
   model::Result<ports::Store*> next_store() override {
     if (ports::Store* next = place_.next_store()) return next;
-    return tl::unexpected(name() + " has not opened it");
+    return std::unexpected(name() + " has not opened it");
   }
 
   Answered call(std::string api_url, operations::Call call) override {
@@ -41,7 +41,7 @@ class AgentServices final : public operations::ServicesWithStore {
                             ctl::Call call) {
     const auto calls = ctl::make_member_calls(std::move(executor), *settings, settings->ctl.insecure);
     auto answer = co_await calls->call(std::move(call));
-    if (!answer) co_return tl::unexpected(ctl::describe(answer));
+    if (!answer) co_return std::unexpected(ctl::describe(answer));
     co_return operations::Answer{answer->status, std::move(answer->body)};
   }
 

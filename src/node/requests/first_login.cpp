@@ -14,7 +14,7 @@ std::string why_no_first_login(const model::Settings& settings, const model::Cre
   if (settings.restapi.insecure) return "its file asks for an open API, with matriarch.insecure_api";
   if (!settings.restapi.username.empty()) return "it has another login already: run this command there";
   if (!settings.ctl.username.empty()) return "it calls the others with the login of ctl.authentication";
-  if (settings.restapi.users.contains(login.username) || login.username.find(':') != std::string::npos ||
+  if (settings.restapi.users.contains(login.username) || login.username.contains(':') ||
       !setup::is_fit_password(login.username) || !setup::is_fit_password(login.password))
     return "name and password are 1 to 99 printable ASCII characters, and the name has no colon";
   return {};
@@ -31,13 +31,13 @@ bool has_api_login(const model::Settings& settings, const model::Credentials& lo
 
 model::Result<setup::FileTexts> file_with_api_login(const settings::LocalSource& source,
                                                     const model::Settings& settings, const model::Credentials& login) {
-  if (std::string why = why_no_first_login(settings, login); !why.empty()) return tl::unexpected(std::move(why));
+  if (std::string why = why_no_first_login(settings, login); !why.empty()) return std::unexpected(std::move(why));
   const std::string beside = "restapi.listen", path = setup::home_of(source, settings::load(source), beside);
   const auto text = setup::read_own_configuration(source, path);
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   const boost::json::object section{{"username", login.username}, {"password", login.password}};
   const auto changed = setup::with_section_beside(*text, beside, "authentication", section);
-  if (!changed) return tl::unexpected("nothing can be added to the section restapi of " + path);
+  if (!changed) return std::unexpected("nothing can be added to the section restapi of " + path);
   return setup::FileTexts{{path, *changed}};
 }
 

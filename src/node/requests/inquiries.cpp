@@ -15,8 +15,7 @@ Inquiries::Inquiries(const boost::asio::any_io_executor& executor, const ports::
       run_directory_(std::move(run_directory)),
       members_(
           executor, [this] { return list_members(); }, model::Milliseconds{100}),
-      examination_(
-          executor, [this] { return examine(); }, std::chrono::seconds{1}) {}
+      examination_(executor, [this] { return examine(); }, std::chrono::seconds{1}) {}
 
 boost::asio::awaitable<rest::Answer> Inquiries::members() {
   return members_.get(std::chrono::seconds{2}, "the store of this node does not answer");

@@ -75,16 +75,16 @@ model::Result<PasswordsByUser> judge_step(const std::string& step, const json::o
   for (const auto& entry : asked) {
     const std::string name = entry.key();
     if (!users.contains(name) || !entry.value().is_object())
-      return tl::unexpected(std::string("that is none of this node's users with a password"));
+      return std::unexpected(std::string("that is none of this node's users with a password"));
     const setup::OwnUser& user = users.at(name);
     const bool is_stored = server_has_next(stored, name, user);
     if (model::text_at(entry.value().get_object(), "next") != setup::mark_of(user.next_password) ||
         (step == "offer" && is_stored))
-      return tl::unexpected("another rotation is under way for " + name);
-    if (step == "adopt" && !is_stored) return tl::unexpected("this server does not have the new password of " + name);
+      return std::unexpected("another rotation is under way for " + name);
+    if (step == "adopt" && !is_stored) return std::unexpected("this server does not have the new password of " + name);
     passwords[name] = step == "offer" ? model::text_at(entry.value().get_object(), "password") : user.next_password;
     if (step != "adopt" && !setup::is_fit_password(passwords[name]))
-      return tl::unexpected(std::string("a password is 1 to 99 printable ASCII characters"));
+      return std::unexpected(std::string("a password is 1 to 99 printable ASCII characters"));
   }
   return passwords;
 }
@@ -96,7 +96,7 @@ model::Result<setup::FileTexts> files_with_passwords(const settings::LocalSource
   for (const auto& [name, password] : passwords) {
     const auto edited =
         setup::edit_password(source, setup::own_users(settings.postgresql).at(name), edit, password, files);
-    if (!edited) return tl::unexpected(edited.error());
+    if (!edited) return std::unexpected(edited.error());
   }
   return files;
 }

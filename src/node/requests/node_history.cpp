@@ -26,7 +26,7 @@ constexpr std::chrono::milliseconds kLastNews{300};
 bool is_news(std::string_view kind) {
   constexpr std::array<std::string_view, 5> kKinds{"promoted", "leading", "stepping_down", "handover_requested",
                                                    "config_edited"};
-  return std::ranges::find(kKinds, kind) != kKinds.end();
+  return std::ranges::contains(kKinds, kind);
 }
 
 std::chrono::microseconds since_epoch() {
@@ -55,7 +55,7 @@ NodeHistory::NodeHistory(const settings::LocalSource& source, std::shared_ptr<co
 
 runtime::EventFile::Place NodeHistory::place_of(const char* file) const {
   return [this, file, data_dir = settings_->postgresql.data_dir] {
-    return runtime::lasting_directory(directories_, data_dir).map([&](const std::string& directory) {
+    return runtime::lasting_directory(directories_, data_dir).transform([&](const std::string& directory) {
       return directory + file;
     });
   };
@@ -154,7 +154,7 @@ boost::asio::awaitable<rest::Answer> NodeHistory::fetch_news(std::string member)
   const auto known = std::exchange(copied_[member], news.get_array());
   for (const auto& row : news.get_array()) {
     const auto event = model::read_event(row);
-    if (!event || !is_news(event->kind) || std::ranges::find(known, row) != known.end()) continue;
+    if (!event || !is_news(event->kind) || std::ranges::contains(known, row)) continue;
     if (event->kind == "config_edited") keep_record(*event);
     auto copy = model::write_event(*event);
     copy["member"] = member;

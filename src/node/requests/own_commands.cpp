@@ -48,10 +48,10 @@ boost::asio::awaitable<model::Result<std::string>> run(Threads threads, OwnProgr
   request.argv.insert(request.argv.end(), words.begin(), words.end());
   const auto outcome = co_await postgres::run_child(**threads, std::move(request), postgres::deadline_in(limit));
   if (!outcome)
-    co_return tl::unexpected(fmt::format("could not run 'matriarch {}': {}", words.front(), outcome.error()));
+    co_return std::unexpected(fmt::format("could not run 'matriarch {}': {}", words.front(), outcome.error()));
   // Its exit code also tells how the cluster is.
   if (outcome->output.empty() || (!outcome->success() && only_tells_of_error(outcome->output)))
-    co_return tl::unexpected(fmt::format("'matriarch {}' {}", words.front(), outcome->describe()));
+    co_return std::unexpected(fmt::format("'matriarch {}' {}", words.front(), outcome->describe()));
   co_return outcome->output;
 }
 

@@ -100,7 +100,7 @@ asio::awaitable<std::optional<json::object>> Steps::run_process(json::object req
   request["data_dir"] = place_.configuration.settings()->postgresql.data_dir;
   auto write = [text = json::serialize(request)] { return postgres::TemporaryFile::create(text); };
   const auto file = co_await postgres::on_file_thread(files(), std::move(write));
-  model::Result<system::CommandResult> outcome = tl::unexpected(file ? std::string() : file.error());
+  model::Result<system::CommandResult> outcome = std::unexpected(file ? std::string() : file.error());
   if (file) {
     const std::string source =
         place_.configuration.path().empty() ? std::string(kEnvironment) : place_.configuration.path();

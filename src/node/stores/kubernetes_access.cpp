@@ -50,9 +50,9 @@ bool is_in_pod(const KubernetesSettings& settings) {
 model::Result<std::string> file_of(const settings::PemSource& source, const char* what) {
   if (source.data.empty()) return source.file;
   const auto pem = net::base64_decode(source.data);
-  if (!pem) return tl::unexpected(fmt::format("{} is not base64", what));
+  if (!pem) return std::unexpected(fmt::format("{} is not base64", what));
   auto file = system::make_sealed_memfd("kubeconfig", *pem);
-  if (!file) return tl::unexpected(file.error().what);
+  if (!file) return std::unexpected(file.error().what);
   return fmt::format("/proc/self/fd/{}", file->release());
 }
 
@@ -61,7 +61,7 @@ model::Result<net::TlsClientSettings> tls_of(const settings::Kubeconfig& found) 
   const auto certificate = file_of(found.certificate, "client-certificate-data");
   const auto key = file_of(found.key, "client-key-data");
   for (const auto* file : {&authority, &certificate, &key}) {
-    if (!*file) return tl::unexpected(file->error());
+    if (!*file) return std::unexpected(file->error());
   }
   return net::TlsClientSettings{.verify = found.verify,
                                 .verify_host = found.verify,
@@ -75,13 +75,13 @@ Access access_by(net::TcpEndpoint server, const std::optional<net::TlsClientSett
   kubernetes::ClientSettings client;
   if (tls) {
     const auto context = net::RenewedTls::open(*tls);
-    if (!context) return tl::unexpected(context.error().what);
+    if (!context) return std::unexpected(context.error().what);
     server.tls = *context;
     if (bypass) {
       auto by_address = *tls;
       by_address.verify_host = false;  // their certificates name the service
       const auto addressed = net::RenewedTls::open(by_address);
-      if (!addressed) return tl::unexpected(addressed.error().what);
+      if (!addressed) return std::unexpected(addressed.error().what);
       client.bypass = *addressed;
     }
   }
@@ -99,11 +99,11 @@ Access from_pod(const KubernetesSettings& settings, bool bypass) {
 
 Access by_kubeconfig(const settings::Kubeconfig& found, bool bypass) {
   const auto url = net::parse_http_url(found.server, kHttps);
-  if (!url) return tl::unexpected(fmt::format("\"{}\" is no address of a server", found.server));
+  if (!url) return std::unexpected(fmt::format("\"{}\" is no address of a server", found.server));
   std::optional<net::TlsClientSettings> tls;
   if (url->is_tls) {
     const auto files = tls_of(found);
-    if (!files) return tl::unexpected(files.error());
+    if (!files) return std::unexpected(files.error());
     tls = *files;
   }
   auto client = access_by({.host = url->host, .port = url->port}, tls, bypass);
@@ -123,16 +123,16 @@ Access from_kubeconfig(const KubernetesSettings& settings, bool bypass) {
       std::filesystem::absolute(named.empty() ? variable("HOME") + "/.kube/config" : named);
   const auto text = system::read_file(file, 1u << 20);
   if (!text && text.error().code == EFBIG)
-    return tl::unexpected(file.string() + " is longer than the 1 MiB that a kubeconfig may have");
+    return std::unexpected(file.string() + " is longer than the 1 MiB that a kubeconfig may have");
   if (!text) {
-    return tl::unexpected(
+    return std::unexpected(
         fmt::format("Kubernetes cannot be found: this is no Pod with a service account, and {} cannot be read. "
                     "Name one kubeconfig in the variable KUBECONFIG",
                     file.string()));
   }
   const auto found = settings::read_kubeconfig(*text, settings.context, file.parent_path().string());
-  auto client = found ? by_kubeconfig(*found, bypass) : Access(tl::unexpected(found.error()));
-  if (!client) return tl::unexpected(fmt::format("{} {}", file.string(), client.error()));
+  auto client = found ? by_kubeconfig(*found, bypass) : Access(std::unexpected(found.error()));
+  if (!client) return std::unexpected(fmt::format("{} {}", file.string(), client.error()));
   return client;
 }
 

@@ -1,8 +1,8 @@
 // How this node reaches Kubernetes: from within a Pod, or by kubectl's file.
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "model/names.hpp"
 #include "model/settings.hpp"

@@ -211,7 +211,7 @@ class KubernetesStore final : public OpenStore {
 template <typename Adapter, typename Client>
 model::Result<std::unique_ptr<OpenStore>> opened(const model::Result<Client>& client, const Settings& settings,
                                                  const StorePlace& place) {
-  if (!client) return tl::unexpected(client.error());
+  if (!client) return std::unexpected(client.error());
   return std::make_unique<Adapter>(settings, *client, place);
 }
 
@@ -233,7 +233,7 @@ model::Result<std::unique_ptr<OpenStore>> open_store(const Settings& settings, S
           kubernetes_client_settings(std::get<model::KubernetesSettings>(settings.store), settings.dynamic.timing.ttl),
           settings, place);
   }
-  return tl::unexpected(std::string("a store of no known kind"));
+  return std::unexpected(std::string("a store of no known kind"));
 }
 
 model::Result<std::unique_ptr<ports::Store>> open_records(asio::any_io_executor executor, const Settings& settings) {
@@ -244,7 +244,7 @@ model::Result<std::unique_ptr<ports::Store>> open_records(asio::any_io_executor 
     case model::StoreKind::kEtcd2:
     case model::StoreKind::kEtcd: {
       const auto client = store_client_settings(settings, "");
-      if (!client) return tl::unexpected(client.error());
+      if (!client) return std::unexpected(client.error());
       if (client->api2)
         return std::make_unique<etcd2::Store>(executor, *client, settings.key_prefix(), ttl,
                                               std::make_shared<etcd2::Sessions>(), silent);
@@ -252,13 +252,13 @@ model::Result<std::unique_ptr<ports::Store>> open_records(asio::any_io_executor 
     }
     case model::StoreKind::kConsul: {
       const auto client = consul_client_settings(settings);
-      if (!client) return tl::unexpected(client.error());
+      if (!client) return std::unexpected(client.error());
       return std::make_unique<consul::Store>(executor, *client, settings.key_prefix(), ttl,
                                              std::make_shared<consul::Sessions>(), silent);
     }
     case model::StoreKind::kZooKeeper: {
       const auto client = zookeeper_client_settings(settings);
-      if (!client) return tl::unexpected(client.error());
+      if (!client) return std::unexpected(client.error());
       return std::make_unique<zookeeper::Store>(executor, *client, zookeeper_prefix(settings), ttl,
                                                 std::make_shared<zookeeper::Sessions>(), silent);
     }
@@ -266,12 +266,12 @@ model::Result<std::unique_ptr<ports::Store>> open_records(asio::any_io_executor 
       auto by_service = std::get<model::KubernetesSettings>(settings.store);
       by_service.bypass_api_service = false;
       const auto client = kubernetes_client_settings(by_service, ttl);
-      if (!client) return tl::unexpected(client.error());
+      if (!client) return std::unexpected(client.error());
       return std::make_unique<kubernetes::Store>(executor, *client, place_of(settings), ttl,
                                                  std::make_shared<kubernetes::Node>(ttl), silent);
     }
   }
-  return tl::unexpected(std::string("a store of no known kind"));
+  return std::unexpected(std::string("a store of no known kind"));
 }
 
 }  // namespace matriarch::node

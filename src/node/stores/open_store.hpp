@@ -2,10 +2,10 @@
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "model/names.hpp"
 #include "model/settings.hpp"

@@ -9,10 +9,10 @@
 namespace matriarch::node {
 namespace {
 
-tl::expected<net::RenewedTls, std::string> tls_of(const model::TlsFiles& files, bool wanted, bool verify = true) {
+std::expected<net::RenewedTls, std::string> tls_of(const model::TlsFiles& files, bool wanted, bool verify = true) {
   if (!wanted) return net::RenewedTls();
   auto context = net::RenewedTls::open(net::TlsClientSettings{.verify = verify, .verify_host = verify, .cafile = files.cafile, .certfile = files.certfile, .keyfile = files.keyfile, .keyfile_password = files.keyfile_password});
-  if (!context) return tl::unexpected(context.error().what);
+  if (!context) return std::unexpected(context.error().what);
   return *context;
 }
 
@@ -25,12 +25,12 @@ bool must_log_in(const model::EmbeddedStoreSettings& embedded) {
 
 }  // namespace
 
-tl::expected<store::etcd::ClientSettings, std::string> store_client_settings(const model::Settings& settings, const std::string& run_directory) {
+std::expected<store::etcd::ClientSettings, std::string> store_client_settings(const model::Settings& settings, const std::string& run_directory) {
   store::etcd::ClientSettings client;
   if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store)) {
     const bool tls = embedded->tls.enabled();
     auto context = tls_of(embedded->tls, tls);
-    if (!context) return tl::unexpected(context.error());
+    if (!context) return std::unexpected(context.error());
     client.tls = *context;
     if (!run_directory.empty()) {
       client.endpoints.emplace_back(net::UnixEndpoint{store_socket(run_directory)});
@@ -54,12 +54,12 @@ tl::expected<store::etcd::ClientSettings, std::string> store_client_settings(con
   }
   const auto& etcd = std::get<model::EtcdSettings>(settings.store);
   auto context = tls_of(etcd.tls, etcd.https);
-  if (!context) return tl::unexpected(context.error());
+  if (!context) return std::unexpected(context.error());
   client.tls = *context;
   for (const auto& host : etcd.hosts) client.endpoints.emplace_back(net::TcpEndpoint{.host = host.host, .port = host.port, .tls = *context});
   if (!etcd.srv.empty()) {
     auto found_by_tls = tls_of(etcd.tls, true);
-    if (!found_by_tls) return tl::unexpected(found_by_tls.error());
+    if (!found_by_tls) return std::unexpected(found_by_tls.error());
     client.discovery = store::etcd::DiscoverySettings{.domain = etcd.srv, .suffix = etcd.srv_suffix, .tls = *found_by_tls};
   }
   client.username = etcd.username;
@@ -70,26 +70,26 @@ tl::expected<store::etcd::ClientSettings, std::string> store_client_settings(con
 }
 
 // A cacert is there to be used, whatever "verify" says.
-tl::expected<store::consul::ClientSettings, std::string> consul_client_settings(const model::Settings& settings) {
+std::expected<store::consul::ClientSettings, std::string> consul_client_settings(const model::Settings& settings) {
   const auto& consul = std::get<model::ConsulSettings>(settings.store);
   auto context = tls_of(consul.tls, consul.https, consul.verify || !consul.tls.cafile.empty());
-  if (!context) return tl::unexpected(context.error());
+  if (!context) return std::unexpected(context.error());
   return store::consul::ClientSettings{.endpoint = net::TcpEndpoint{.host = consul.address.host, .port = consul.address.port, .tls = *context},
                                        .token = consul.token,
                                        .datacenter = consul.datacenter};
 }
 
-tl::expected<store::zookeeper::ClientSettings, std::string> zookeeper_client_settings(const model::Settings& settings) {
+std::expected<store::zookeeper::ClientSettings, std::string> zookeeper_client_settings(const model::Settings& settings) {
   const auto& zookeeper = std::get<model::ZooKeeperSettings>(settings.store);
   auto context = tls_of(zookeeper.tls, zookeeper.use_ssl, zookeeper.verify);
-  if (!context) return tl::unexpected(context.error());
+  if (!context) return std::unexpected(context.error());
   store::zookeeper::ClientSettings client;
   for (const auto& host : zookeeper.hosts) client.servers.push_back({.host = host.host, .port = host.port, .tls = *context});
   client.exhibitor = {.hosts = zookeeper.exhibitors, .port = zookeeper.exhibitor_port, .poll_interval = zookeeper.poll_interval, .tls = *context};
   for (const auto& [scheme, credential] : zookeeper.logins) {
     if (scheme == "sasl") {
       auto login = store::zookeeper::SaslLogin::make(credential);
-      if (!login) return tl::unexpected("auth_data.sasl: " + login.error());
+      if (!login) return std::unexpected("auth_data.sasl: " + login.error());
       client.sasl = std::move(*login);
     } else {
       client.logins.push_back({scheme, credential});

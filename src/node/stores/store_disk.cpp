@@ -16,7 +16,6 @@ constexpr std::chrono::milliseconds kPatience(500), kPatienceWithOthers(1200);
 namespace {
 
 boost::asio::awaitable<boost::json::object> ask_for_status(std::string run_directory, bool asks_others = false) {
-  // Named, since GCC 12 destroys some temporaries of an expression with co_await twice.
   const auto executor = co_await boost::asio::this_coro::executor;
   net::Endpoint store = net::UnixEndpoint{store_socket(run_directory)};
   net::HttpClient client(executor, std::move(store));

@@ -31,7 +31,7 @@ DriverServices::InStore<void> reserve(ports::Store& next) {
   auto erased = co_await next.delete_cluster(5s);
   if (!erased) co_return erased;
   const auto made = co_await next.create_initialize(std::string(model::kReservedForMove), model::SessionToken(), 5s);
-  co_return made.map([](model::Revision) {});
+  co_return made.transform([](model::Revision) {});
 }
 
 }  // namespace
@@ -280,11 +280,11 @@ DriverServices::InStore<void> Driver::write(Order order) {
     co_return co_await services_->write_ledger(model::Ledger::Kind::kBackups, std::move(ledger));
   }
   const auto next_store = services_->next_store();
-  if (!next_store) co_return tl::unexpected(ports::StoreError{.what = next_store.error()});
+  if (!next_store) co_return std::unexpected(ports::StoreError{.what = next_store.error()});
   if (std::holds_alternative<ReserveNextStore>(order)) co_return co_await reserve(**next_store);
   const auto there = co_await (*next_store)->read(2s);
   if (there) reports_.next_store = *there;
-  co_return there.map([](const View&) {});
+  co_return there.transform([](const View&) {});
 }
 
 }  // namespace matriarch::operations

@@ -26,7 +26,7 @@ struct Failed : std::runtime_error {
 };
 
 inline bool has(const Words& words, const std::string& word) {
-  return std::ranges::find(words, word) != words.end();
+  return std::ranges::contains(words, word);
 }
 
 inline Words without(Words words, const Words& others) {
@@ -35,7 +35,7 @@ inline Words without(Words words, const Words& others) {
 }
 
 inline bool mentions(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
+  return text.contains(part);
 }
 
 inline std::string first_line(const std::string& text) {

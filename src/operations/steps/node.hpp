@@ -30,7 +30,7 @@ using postgres::real_path;
 using namespace std::chrono_literals;
 
 template <typename T, typename Error>
-T must(tl::expected<T, Error> result) {
+T must(std::expected<T, Error> result) {
   if (!result) {
     if constexpr (std::is_same_v<Error, std::string>)
       throw Failed(result.error());

@@ -329,7 +329,7 @@ json::object list_pooler(const Node& node, const json::object& arguments) {
   for (const auto& one : hosts) {
     if (!removes || one != address) list(one);
   }
-  if (!removes && std::ranges::count(hosts, address) == 0) list(address);
+  if (!removes && !std::ranges::contains(hosts, address)) list(address);
   json::object section = before;
   if (listed.size() != hosts.size()) section["hosts"] = listed;
   if (!removes && node.settings.pgbouncer.username != text_at(arguments, "username"))

@@ -38,17 +38,17 @@ struct StoreFile {
 
 StoreFile store_file(const Node& node, const settings::Loaded& loaded) {
   const std::string in_use = settings::store_section_of(loaded.raw), path = setup::home_of(node.source, loaded, in_use);
-  if (!node.why_files_are_closed.empty()) return {path, tl::unexpected(node.why_files_are_closed)};
+  if (!node.why_files_are_closed.empty()) return {path, std::unexpected(node.why_files_are_closed)};
   for (const auto& [key, origin] : loaded.origins) {
     const std::string top = key.substr(0, key.find('.'));
     const bool is_of_a_store =
         top == in_use || top == settings::store_section_of(loaded.other) || top == settings::kNextStore;
     if (is_of_a_store && setup::home_of(node.source, loaded, key) != path)
-      return {path, tl::unexpected(fmt::format("{} is set in {}", key, origin))};
+      return {path, std::unexpected(fmt::format("{} is set in {}", key, origin))};
   }
   auto text = setup::read_own_configuration(node.source, path);
   if (text && !setup::without_section(setup::with_sections(*text, {{"trial", 1}}).value_or(""), in_use))
-    return {path, tl::unexpected(std::string("its YAML cannot be changed line by line"))};
+    return {path, std::unexpected(std::string("its YAML cannot be changed line by line"))};
   return {path, std::move(text)};
 }
 

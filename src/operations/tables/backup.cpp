@@ -208,10 +208,7 @@ Rows begin_schedule() {
   const auto lacks_schedule = [](const Turn& turn) {
     return backup_of(turn).is_first || turn.dynamic().backup.every.count() == 0;
   };
-  return Rows{note_backups("note-setup",
-                           [](const Turn& turn) {
-                             return Texts{{"set_up_at", turn.now_in_seconds()}};
-                           }),
+  return Rows{note_backups("note-setup", [](const Turn& turn) { return Texts{{"set_up_at", turn.now_in_seconds()}}; }),
               order("schedule", "the store", write_schedule).then([](Turn& turn) {
                 if (!backup_of(turn).has_retention && turn.dynamic().backup.keep == 0)
                   turn.say("No backup expires until you set matriarch.backup.keep.");

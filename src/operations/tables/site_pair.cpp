@@ -118,7 +118,7 @@ void let_sites_in(json::object& dynamic, const std::set<std::string>& hosts, con
   for (auto& entry : *shared) {
     if (!entry.key().starts_with("pg_hba") || !entry.value().is_array() || entry.value().get_array().empty()) continue;
     const json::array& present = entry.value().get_array();
-    const auto has_line = [&](std::string_view text) { return std::ranges::count(present, json::value(text)) > 0; };
+    const auto has_line = [&](std::string_view text) { return std::ranges::contains(present, json::value(text)); };
     const auto rejects = [](const json::value& line) { return mentions(model::comparison_text(line), "reject"); };
     const bool lets_in = has_line("hostssl all all all scram-sha-256") && has_line(for_replication) &&
                          std::ranges::none_of(present, rejects);

@@ -45,11 +45,11 @@ std::string skip_file_in(const std::string& data_directory) {
 FileResult skip_file_result(bool is_done, std::string_view verb) {
   if (is_done || errno == ENOENT) return {};
   const std::error_code error(errno, std::generic_category());
-  return tl::unexpected(fmt::format("could not {} {}: {}", verb, kSkipArchiveFile, error.message()));
+  return std::unexpected(fmt::format("could not {} {}: {}", verb, kSkipArchiveFile, error.message()));
 }
 
 bool has_lasting_skip_file(const std::string& data_directory) {
-  struct stat file {};
+  struct stat file{};
   return ::stat(skip_file_in(data_directory).c_str(), &file) == 0 && file.st_size > 0;
 }
 
@@ -68,7 +68,7 @@ FileResult remove_skip_file(const std::string& data_directory) {
 // An empty `reason` turns a lasting file into a temporary one.
 FileResult write_skip_file(const std::string& data_directory, std::string_view reason) {
   const auto written = system::write_atomically(skip_file_in(data_directory), reason);
-  if (!written) return tl::unexpected("could not " + written.error().message());
+  if (!written) return std::unexpected("could not " + written.error().message());
   return {};
 }
 
@@ -181,7 +181,7 @@ asio::awaitable<Outcome> settle_lasting_skip(Site& site, IsShutOut is_shut_out) 
   auto settle = [path = site.data_directory(), is_shut_out]() -> model::Result<Change> {
     const bool before = has_lasting_skip_file(path), after = is_shut_out(path, before);
     const auto written = before == after ? FileResult() : write_skip_file(path, after ? kWhyShutOut : "");
-    if (!written) return tl::unexpected(written.error());
+    if (!written) return std::unexpected(written.error());
     return Change{.before = before, .after = after};
   };
   const auto change = co_await on_file_thread(site.files, std::move(settle));

@@ -53,10 +53,10 @@ asio::awaitable<model::Result<Archiver>> look_at_archiver(Site& site, model::Tim
       "NULLIF(pg_catalog.pg_size_bytes(pg_catalog.current_setting('max_slot_wal_keep_size', true)), -1) / 1048576, "
       "pg_catalog.current_setting('max_replication_slots') FROM pg_catalog.pg_stat_get_archiver()";
   const auto rows = co_await site.session.query(std::move(sql), deadline_in(Milliseconds(3'000)));
-  if (!rows || rows->empty()) co_return tl::unexpected(rows ? "pg_stat_archiver is empty" : rows.error().what);
+  if (!rows || rows->empty()) co_return std::unexpected(rows ? "pg_stat_archiver is empty" : rows.error().what);
   auto list = [path = site.data_directory(), timeline] { return list_wal_files(path, timeline); };
   auto wal = co_await on_file_thread(site.files, std::move(list));
-  if (!wal) co_return tl::unexpected(wal.error());
+  if (!wal) co_return std::unexpected(wal.error());
   const auto& row = rows->front();
   Archiver archiver{.command = row[0].value_or(""),
                     .is_failing = row[1] == "t",

@@ -32,7 +32,7 @@ FileResult set_archive_status(const std::string& data_directory, const std::stri
   const mode_t mode = file_mode_in(data_directory);
   if (::rename(other.c_str(), wanted.c_str()) == 0) return {};
   if (errno == ENOENT && system::Fd(::open(wanted.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, mode))) return {};
-  return tl::unexpected(fmt::format("could not create {}: {}", wanted, std::generic_category().message(errno)));
+  return std::unexpected(fmt::format("could not create {}: {}", wanted, std::generic_category().message(errno)));
 }
 
 constexpr model::Milliseconds kArchiveLimit(600'000);
@@ -78,7 +78,7 @@ asio::awaitable<Outcome> run_in_shell(Site& site, Command request, std::string w
 // Whether the outcome leaves open that the file is there. Most commands use one exit code for "not there" and for their
 // failures. Codes above 125 are the shell's, or ssh's.
 bool tells_nothing(const std::string& command, const CommandResult& outcome) {
-  const int highest_for_absent = command.find("pgbackrest") != std::string::npos ? 1 : 125;
+  const int highest_for_absent = command.contains("pgbackrest") ? 1 : 125;
   return outcome.timed_out || outcome.status.by_signal || outcome.status.value > highest_for_absent;
 }
 
@@ -153,7 +153,7 @@ asio::awaitable<void> archive_to_the_end(Site& site) {
 }
 
 bool serves_only_ready_files(const std::string& command) {
-  return command.find("--archive-async") != std::string::npos || command.find("--spool-path") != std::string::npos;
+  return command.contains("--archive-async") || command.contains("--spool-path");
 }
 
 asio::awaitable<Outcome> send_to_archive(Site& site, std::string command, std::string file) {
@@ -215,8 +215,8 @@ model::Result<WalFiles> list_wal_files(const std::string& data_directory, model:
     wal.unmarked.erase(name);
   }
   if (of_files || of_marks)
-    return tl::unexpected(fmt::format("could not list {}: {}", path, (of_files ? of_files : of_marks).message()));
-  if (wal.segment_size == 0) return tl::unexpected(path + " has no WAL file");
+    return std::unexpected(fmt::format("could not list {}: {}", path, (of_files ? of_files : of_marks).message()));
+  if (wal.segment_size == 0) return std::unexpected(path + " has no WAL file");
   return wal;
 }
 

@@ -41,16 +41,16 @@ class TrialDirectory {
  public:
   static model::Result<std::shared_ptr<TrialDirectory>> create(const fs::path& data) {
     const auto name = TemporaryFile::create("");
-    if (!name) return tl::unexpected(name.error());
+    if (!name) return std::unexpected(name.error());
     auto trial = std::make_shared<TrialDirectory>((*name)->path() + ".trial");
     for (const std::string& directory : {trial->path_, trial->path_ + "/global"}) {
-      if (auto made = system::make_private_directory(directory); !made) return tl::unexpected(made.error().message());
+      if (auto made = system::make_private_directory(directory); !made) return std::unexpected(made.error().message());
     }
     std::error_code failed;
     std::ofstream(trial->path_ + "/postgresql.auto.conf").close();  // or its absence is the server's last word
     for (const char* file : {"PG_VERSION", "global/pg_control"}) {
       if (!fs::copy_file(data / file, fs::path(trial->path_) / file, failed))
-        return tl::unexpected(fmt::format("could not copy {} to {}: {}", file, trial->path_, failed.message()));
+        return std::unexpected(fmt::format("could not copy {} to {}: {}", file, trial->path_, failed.message()));
     }
     return trial;
   }

@@ -219,11 +219,11 @@ asio::awaitable<model::Result<void, std::string>> learn_version_of_program(Site&
   std::vector<std::string> arguments{"--version"}, environment;
   const auto outcome = co_await run_tool(site, "postgres", std::move(arguments), std::move(environment), site.tool_deadline());
   const std::string advice = kAdvice;
-  if (!outcome) co_return tl::unexpected(fmt::format("{}; {}", outcome.error(), advice));
-  if (!outcome->success()) co_return tl::unexpected(fmt::format("{} --version {}; {}", site.program("postgres"), outcome->describe(), advice));
+  if (!outcome) co_return std::unexpected(fmt::format("{}; {}", outcome.error(), advice));
+  if (!outcome->success()) co_return std::unexpected(fmt::format("{} --version {}; {}", site.program("postgres"), outcome->describe(), advice));
   const auto version = parse_version_output(outcome->output);
-  if (!version) co_return tl::unexpected(fmt::format("{} is not PostgreSQL: it says \"{}\"; {}", site.program("postgres"), trim(outcome->output), advice));
-  if (*version < kOldestVersion) co_return tl::unexpected(fmt::format("PostgreSQL {} is not supported: 12 or newer is needed", *version / 10000));
+  if (!version) co_return std::unexpected(fmt::format("{} is not PostgreSQL: it says \"{}\"; {}", site.program("postgres"), trim(outcome->output), advice));
+  if (*version < kOldestVersion) co_return std::unexpected(fmt::format("PostgreSQL {} is not supported: 12 or newer is needed", *version / 10000));
   if (site.program_facts.version != *version) site.program_facts = {.version = *version};
   co_return model::Result<void, std::string>();
 }
@@ -232,14 +232,14 @@ asio::awaitable<model::Result<void, std::string>> learn_version(Site& site) {
   auto known = co_await learn_version_of_program(site);
   const int data = site.major_version(), program = major_of(site.program_facts.version);
   if (!known || data == 0 || data == program) co_return known;
-  co_return tl::unexpected(fmt::format("the data directory {} was made by PostgreSQL {}, but {} is version {}; {}", site.data_directory(), data / 10000,
+  co_return std::unexpected(fmt::format("the data directory {} was made by PostgreSQL {}, but {} is version {}; {}", site.data_directory(), data / 10000,
                                        site.program("postgres"), program / 10000, kAdvice));
 }
 
 asio::awaitable<model::Result<Configured, std::string>> write_configuration(Site& site, model::PostgresRole role, bool is_start) {
   // What an earlier call writes must not land on top of what a later one was told.
   const auto turn = co_await site.of_configuration.turn.take(site.tool_deadline());
-  if (!turn) co_return tl::unexpected(std::string("an earlier change of postgresql.conf has not been written yet"));
+  if (!turn) co_return std::unexpected(std::string("an earlier change of postgresql.conf has not been written yet"));
   // Whatever replays the WAL of another server needs room for as many connections; also what was restored and will lead.
   const bool recovers = role != model::PostgresRole::kPrimary || (site.configuration.custom_bootstrap && site.configuration.is_standby);
   const bool is_bound = is_start && recovers && site.board.now().control.has_value();
@@ -265,10 +265,10 @@ asio::awaitable<model::Result<Configured, std::string>> write_configuration(Site
 
   auto write = [files = std::move(files)] { return write_config(files); };
   const auto written = co_await on_file_thread(site.files, std::move(write));
-  if (!written) co_return tl::unexpected(written.error());
+  if (!written) co_return std::unexpected(written.error());
   if (written->overwritten) tell_of_overwritten_hba(site, *written);
   const auto taken_out = co_await take_out_overrides(site, role);
-  if (!taken_out) co_return tl::unexpected(taken_out.error().what);
+  if (!taken_out) co_return std::unexpected(taken_out.error().what);
   result.changed = written->changed;
   co_return result;
 }

@@ -15,10 +15,10 @@ namespace {
 
 model::Result<model::HostSize> measure_host(const std::string& data_directory) {
   const auto capacity = system::measure_capacity();
-  if (!capacity) return tl::unexpected("could not " + capacity.error().message());
+  if (!capacity) return std::unexpected("could not " + capacity.error().message());
   std::error_code failed;
   const auto disk = std::filesystem::space(data_directory + "/pg_wal", failed);
-  if (failed) return tl::unexpected("the size of the disk of pg_wal is not known: " + failed.message());
+  if (failed) return std::unexpected("the size of the disk of pg_wal is not known: " + failed.message());
   return model::HostSize{
       .memory = capacity->memory,
       .memory_source = capacity->is_memory_limited ? "that its control group allows" : "of this host",
@@ -33,7 +33,7 @@ asio::awaitable<model::Result<model::HostSize>> measure(Site& site) {
   if (!host) co_return host;
   const auto control = co_await run_controldata(site);
   const auto file = to_number<std::uint64_t>(control_fields(control ? control->output : "")["Bytes per WAL segment"]);
-  if (!file) co_return tl::unexpected(std::string("pg_controldata does not tell the size of a WAL file"));
+  if (!file) co_return std::unexpected(std::string("pg_controldata does not tell the size of a WAL file"));
   host->wal_file = *file;
   co_return host;
 }
@@ -48,7 +48,7 @@ asio::awaitable<bool> has_lz4(Site& site) {
   const auto told =
       co_await run_tool(site, "postgres", std::move(arguments), std::move(environment), site.tool_deadline());
   const bool is_known = told && told->success();
-  if (is_known || (told && told->errors.find("lz4") != std::string::npos)) site.program_facts.has_lz4 = is_known;
+  if (is_known || (told && told->errors.contains("lz4"))) site.program_facts.has_lz4 = is_known;
   co_return is_known;
 }
 

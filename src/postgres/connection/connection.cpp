@@ -72,10 +72,10 @@ asio::awaitable<QueryResult<std::unique_ptr<Connection>>> Connection::open(Conni
 asio::awaitable<QueryResult<std::unique_ptr<Connection>>> Connection::open_one(Conninfo conninfo, Deadline deadline) {
   auto next = with_next_password(conninfo);
   auto resolved = co_await with_addresses(std::move(conninfo), deadline);
-  if (!resolved) co_return tl::unexpected(QueryError{.what = resolved.error(), .connection_lost = true});
+  if (!resolved) co_return std::unexpected(QueryError{.what = resolved.error(), .connection_lost = true});
   const auto executor = co_await asio::this_coro::executor;
   std::unique_ptr<Connection> connection(new Connection(executor, start_connection(*resolved)));
-  if (PQstatus(connection->connection_.get()) == CONNECTION_BAD) co_return tl::unexpected(connection->broken(false));
+  if (PQstatus(connection->connection_.get()) == CONNECTION_BAD) co_return std::unexpected(connection->broken(false));
   const bool in_time = co_await connection->establish(deadline);
   // libpq does not tell why a login failed, only that a password was asked for.
   const bool is_refused = in_time && PQstatus(connection->connection_.get()) != CONNECTION_OK &&
@@ -87,7 +87,7 @@ asio::awaitable<QueryResult<std::unique_ptr<Connection>>> Connection::open_one(C
     co_return second;
   }
   if (!in_time || PQstatus(connection->connection_.get()) != CONNECTION_OK)
-    co_return tl::unexpected(connection->broken(!in_time));
+    co_return std::unexpected(connection->broken(!in_time));
 
   PQsetnonblocking(connection->connection_.get(), 1);
   PQsetNoticeReceiver(
@@ -148,17 +148,17 @@ asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, std::vecto
   const int sent = values.empty() ? PQsendQuery(connection_.get(), sql.c_str())
                                   : PQsendQueryParams(connection_.get(), sql.c_str(), static_cast<int>(values.size()),
                                                       nullptr, values.data(), nullptr, nullptr, 0);
-  if (sent == 0) co_return tl::unexpected(broken(false));
+  if (sent == 0) co_return std::unexpected(broken(false));
 
   usable_ =
       false;  // until the last result was read: a cancelled coroutine leaves a connection that is good for nothing
   const bool flushed = co_await flush(deadline);
-  if (!flushed) co_return tl::unexpected(broken(true));
+  if (!flushed) co_return std::unexpected(broken(true));
 
   QueryResult<Rows> outcome;
   for (;;) {
     const bool in_time = co_await await_result(deadline);
-    if (!in_time) co_return tl::unexpected(broken(true));
+    if (!in_time) co_return std::unexpected(broken(true));
     const Result result(PQgetResult(connection_.get()), PQclear);
     if (!result) break;
     const auto status = PQresultStatus(result.get());
@@ -168,9 +168,9 @@ asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, std::vecto
       for (int i = 0; i < PQnfields(result.get()); ++i) columns_.emplace_back(PQfname(result.get(), i));
     } else if (status == PGRES_FATAL_ERROR || status == PGRES_BAD_RESPONSE || status == PGRES_NONFATAL_ERROR) {
       // libpq adds that the connection is closed, which would hide that the statement may be repeated.
-      if (outcome || !is_conflict(outcome.error())) outcome = tl::unexpected(read_error(result.get()));
+      if (outcome || !is_conflict(outcome.error())) outcome = std::unexpected(read_error(result.get()));
     } else if (status != PGRES_COMMAND_OK && status != PGRES_EMPTY_QUERY) {
-      co_return tl::unexpected(broken(false));  // COPY: nothing here asks for it
+      co_return std::unexpected(broken(false));  // COPY: nothing here asks for it
     }
   }
   if (PQstatus(connection_.get()) != CONNECTION_OK) {
@@ -179,7 +179,7 @@ asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, std::vecto
       outcome.error().connection_lost = true;
       co_return outcome;
     }
-    co_return tl::unexpected(std::move(lost));
+    co_return std::unexpected(std::move(lost));
   }
   usable_ = true;
   co_return outcome;
@@ -187,7 +187,7 @@ asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, std::vecto
 
 asio::awaitable<QueryResult<std::vector<NamedRow>>> Connection::query_by_name(std::string sql, Deadline deadline) {
   const auto rows = co_await query(std::move(sql), deadline);
-  if (!rows) co_return tl::unexpected(rows.error());
+  if (!rows) co_return std::unexpected(rows.error());
   std::vector<NamedRow> named;
   for (const Row& row : *rows) {
     NamedRow& cells = named.emplace_back();
@@ -198,21 +198,21 @@ asio::awaitable<QueryResult<std::vector<NamedRow>>> Connection::query_by_name(st
 
 asio::awaitable<QueryResult<void>> Connection::await_first_wal(std::string command, Deadline deadline) {
   usable_ = false;
-  if (PQsendQuery(connection_.get(), command.c_str()) == 0) co_return tl::unexpected(broken(false));
+  if (PQsendQuery(connection_.get(), command.c_str()) == 0) co_return std::unexpected(broken(false));
   for (bool in_time = co_await flush(deadline); in_time;) {
     in_time = co_await await_result(deadline);
     if (!in_time) break;
     const Result result(PQgetResult(connection_.get()), PQclear);
-    if (PQresultStatus(result.get()) != PGRES_COPY_BOTH) co_return tl::unexpected(read_error(result.get()));
+    if (PQresultStatus(result.get()) != PGRES_COPY_BOTH) co_return std::unexpected(read_error(result.get()));
     char* data = nullptr;
     const int size = PQgetCopyData(connection_.get(), &data, 1);
     const std::unique_ptr<char, void (*)(void*)> message(data, PQfreemem);
     if (size > 0 && *message == 'w') co_return QueryResult<void>();
     if (size > 0 || size == -1) continue;  // a keepalive; the end, whose reason is the next result
     if (size == 0) in_time = co_await wait_ready(*socket_, Socket::wait_read, deadline);
-    if (size < 0 || PQconsumeInput(connection_.get()) == 0) co_return tl::unexpected(broken(false));
+    if (size < 0 || PQconsumeInput(connection_.get()) == 0) co_return std::unexpected(broken(false));
   }
-  co_return tl::unexpected(broken(true));
+  co_return std::unexpected(broken(true));
 }
 
 int Connection::server_version() const {

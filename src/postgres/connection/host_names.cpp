@@ -65,7 +65,7 @@ asio::awaitable<model::Result<Conninfo>> with_addresses(Conninfo conninfo, Deadl
   const std::string host = conninfo.contains("host") ? conninfo["host"] : std::string();
   if (!needs_resolution(host) || conninfo.contains("hostaddr")) co_return conninfo;
   const std::vector<std::string> addresses = co_await resolve(host, deadline);
-  if (addresses.empty()) co_return tl::unexpected("could not resolve host name \"" + host + "\"");
+  if (addresses.empty()) co_return std::unexpected("could not resolve host name \"" + host + "\"");
   conninfo["hostaddr"] = addresses.front();
   for (std::size_t i = 1; i < addresses.size(); ++i) {
     conninfo["host"] += "," + host;

@@ -51,18 +51,18 @@ class Inquiry {
   asio::awaitable<model::Result<ServerDescription, std::string>> run(std::function<bool(std::string_view)> wanted) {
     // A standby refuses serializable. Options of the session would hide the settings that are asked for.
     auto super = co_await connection_.query("BEGIN ISOLATION LEVEL READ COMMITTED; SELECT pg_catalog.current_setting('is_superuser')", deadline_);
-    if (!super) co_return tl::unexpected(super.error().what);
-    if (super->at(0).at(0) != "on") co_return tl::unexpected(std::string("The provided user does not have superuser privilege"));
+    if (!super) co_return std::unexpected(super.error().what);
+    if (super->at(0).at(0) != "on") co_return std::unexpected(std::string("The provided user does not have superuser privilege"));
     auto rows = co_await connection_.query(kParameters, deadline_);
-    if (!rows) co_return tl::unexpected(rows.error().what);
+    if (!rows) co_return std::unexpected(rows.error().what);
     for (const auto& row : *rows) {
       const auto& name = row.at(0).value();
       if (row.at(2) == "t" || wanted(name)) described_.parameters[name] = row.at(1).value_or("");
     }
     const auto hba = co_await access_file("hba_file", "pg_hba.conf");
-    if (!hba) co_return tl::unexpected(hba.error());
+    if (!hba) co_return std::unexpected(hba.error());
     const auto ident = co_await access_file("ident_file", "pg_ident.conf");
-    if (!ident) co_return tl::unexpected(ident.error());
+    if (!ident) co_return std::unexpected(ident.error());
     described_.hba = hba_entries(*hba, connection_.server_version());
     described_.ident = ident_entries(*ident, connection_.server_version());
     co_await find_programs();
@@ -72,7 +72,7 @@ class Inquiry {
  private:
   asio::awaitable<model::Result<std::string, std::string>> content(std::string path) {
     auto rows = co_await connection_.query("SELECT pg_catalog.pg_read_file(" + connection_.literal(path) + ")", deadline_);
-    if (!rows) co_return tl::unexpected(rows.error().what);
+    if (!rows) co_return std::unexpected(rows.error().what);
     co_return rows->at(0).at(0).value_or("");
   }
 
@@ -122,7 +122,7 @@ std::vector<std::string> ident_entries(std::string_view content, int version) {
 asio::awaitable<model::Result<ServerDescription, std::string>> describe_server(Conninfo conninfo, std::function<bool(std::string_view)> wanted,
                                                                               AccessFiles files, Deadline deadline) {
   auto connection = co_await Connection::open(std::move(conninfo), deadline);
-  if (!connection) co_return tl::unexpected("Failed to establish PostgreSQL connection: " + connection.error().what);
+  if (!connection) co_return std::unexpected("Failed to establish PostgreSQL connection: " + connection.error().what);
   Inquiry inquiry(**connection, files, deadline);
   co_return co_await inquiry.run(std::move(wanted));
 }

@@ -41,18 +41,18 @@ void Session::close() {
 asio::awaitable<QueryResult<Connection*>> Session::connected(Deadline deadline) {
   if (!is_open()) connection_.reset();
   if (connection_ && (opened_with_ == conninfo_ || backs_off())) co_return connection_.get();
-  if (backs_off()) co_return tl::unexpected(failure_->error);
+  if (backs_off()) co_return std::unexpected(failure_->error);
   const std::uint64_t generation = generation_;
   const Conninfo login = conninfo_;
   const Deadline patience = connection_ ? halfway_to(deadline) : deadline;
   auto opened = co_await Connection::open(login, patience);
   if (generation != generation_)
-    co_return tl::unexpected(QueryError{.what = "the server is being restarted", .connection_lost = true});
+    co_return std::unexpected(QueryError{.what = "the server is being restarted", .connection_lost = true});
   if (!opened) {
     // Who ran out of time has waited already, and the next caller may have more of it.
     if (login == conninfo_ && (connection_ || !opened.error().timed_out)) back_off(opened.error());
     if (connection_) co_return connection_.get();
-    co_return tl::unexpected(opened.error());
+    co_return std::unexpected(opened.error());
   }
   failure_.reset();
   opened_with_ = login;
@@ -80,7 +80,7 @@ asio::awaitable<QueryResult<Rows>> Session::run(std::string sql, std::vector<std
                                                 Deadline deadline) {
   const auto turn = co_await turn_.take(deadline);
   if (!turn)
-    co_return tl::unexpected(QueryError{.what = "no answer in time", .connection_lost = true, .timed_out = true});
+    co_return std::unexpected(QueryError{.what = "no answer in time", .connection_lost = true, .timed_out = true});
   auto rows = co_await run_in_turn(sql, parameters, keeps_plan, deadline);
   if (!rows && is_conflict(rows.error())) rows = co_await run_in_turn(sql, parameters, keeps_plan, deadline);
   co_return rows;
@@ -89,7 +89,7 @@ asio::awaitable<QueryResult<Rows>> Session::run(std::string sql, std::vector<std
 asio::awaitable<QueryResult<Rows>> Session::run_in_turn(std::string sql, std::vector<std::string> parameters,
                                                         bool keeps_plan, Deadline deadline) {
   const auto connection = co_await connected(deadline);
-  if (!connection) co_return tl::unexpected(connection.error());
+  if (!connection) co_return std::unexpected(connection.error());
   const std::uint64_t generation = generation_;
   if (keeps_plan) {
     const auto known = std::ranges::find(prepared_, sql);

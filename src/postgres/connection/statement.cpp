@@ -87,16 +87,16 @@ model::Result<StatementResult, StatementError> run_statement(const Conninfo& con
                                                              std::optional<bool> in_recovery) {
   const Handle connection = connect(conninfo);
   if (PQstatus(connection.get()) != CONNECTION_OK)
-    return tl::unexpected(StatementError{.what = one_line(PQerrorMessage(connection.get()))});
+    return std::unexpected(StatementError{.what = one_line(PQerrorMessage(connection.get()))});
   if (in_recovery) {
     const Answer state(PQexec(connection.get(),
                               "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SELECT pg_catalog.pg_is_in_recovery()"),
                        PQclear);
     if (!gives_rows(state.get()))
-      return tl::unexpected(StatementError{.what = one_line(PQerrorMessage(connection.get()))});
+      return std::unexpected(StatementError{.what = one_line(PQerrorMessage(connection.get()))});
     const bool recovers = std::string_view(PQgetvalue(state.get(), 0, 0)) == "t";
     if (recovers != *in_recovery)
-      return tl::unexpected(
+      return std::unexpected(
           StatementError{.wrong_state = true, .what = recovers ? "it is in recovery" : "it is not in recovery"});
   }
   const Answer answer(PQexec(connection.get(), sql.c_str()), PQclear);
@@ -104,7 +104,7 @@ model::Result<StatementResult, StatementError> run_statement(const Conninfo& con
   if (status == PGRES_TUPLES_OK || status == PGRES_COMMAND_OK || status == PGRES_EMPTY_QUERY) return read(answer.get());
   const char* sqlstate = PQresultErrorField(answer.get(), PG_DIAG_SQLSTATE);
   const char* primary = PQresultErrorField(answer.get(), PG_DIAG_MESSAGE_PRIMARY);
-  return tl::unexpected(
+  return std::unexpected(
       StatementError{.connected = true,
                      .sqlstate = sqlstate != nullptr ? sqlstate : "",
                      .what = one_line(primary != nullptr ? primary : PQerrorMessage(connection.get()))});

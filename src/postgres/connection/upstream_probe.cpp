@@ -16,17 +16,17 @@ using TimelineEnds = std::vector<model::HistoryLine>;
 // Each timeline of its history, and last the present one with the end of its WAL.
 asio::awaitable<model::Result<TimelineEnds>> ask_for_timelines(Connection& upstream, Deadline deadline) {
   const auto identity = co_await upstream.query("IDENTIFY_SYSTEM", deadline);
-  if (!identity) co_return tl::unexpected(identity.error().what);
+  if (!identity) co_return std::unexpected(identity.error().what);
   Row row = identity->empty() ? Row() : identity->front();
   row.resize(3);
   const auto timeline = to_number<std::uint32_t>(row[1].value_or(""));
   const auto end = model::parse_lsn(row[2].value_or(""));
-  if (!timeline || !end) co_return tl::unexpected(std::string("it does not tell its position"));
+  if (!timeline || !end) co_return std::unexpected(std::string("it does not tell its position"));
   const model::HistoryLine present{.timeline = {*timeline}, .lsn = *end};
   TimelineEnds ends;
   if (present.timeline.value > 1) {
     const auto history = co_await upstream.query(fmt::format("TIMELINE_HISTORY {}", present.timeline.value), deadline);
-    if (!history) co_return tl::unexpected(history.error().what);
+    if (!history) co_return std::unexpected(history.error().what);
     if (!history->empty() && history->front().size() > 1) ends = parse_history_file(history->front()[1].value_or(""));
   }
   ends.push_back(present);

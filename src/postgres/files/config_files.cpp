@@ -37,7 +37,7 @@ model::Result<bool, std::string> write_if_changed(const std::string& path, const
   struct stat info {};
   const bool mode_fits = ::stat(target.c_str(), &info) == 0 && (info.st_mode & 0777) == mode;
   if (const auto present = system::read_file(target, kMaxConfigFile); mode_fits && present && *present == content) return false;
-  if (auto written = system::write_atomically(target, content, mode); !written) return tl::unexpected("could not " + written.error().message());
+  if (auto written = system::write_atomically(target, content, mode); !written) return std::unexpected("could not " + written.error().message());
   return true;
 }
 
@@ -48,9 +48,9 @@ model::Result<std::string, std::string> prepare_include(const ConfigPaths& paths
     std::error_code error;
     if (system::exists(paths.conf())) {
       fs::rename(paths.conf(), paths.base_conf(), error);
-      if (error) return tl::unexpected(fmt::format("could not rename {} to {}: {}", paths.conf(), paths.base_conf(), error.message()));
+      if (error) return std::unexpected(fmt::format("could not rename {} to {}: {}", paths.conf(), paths.base_conf(), error.message()));
     } else if (auto written = system::write_atomically(paths.base_conf(), "", mode_for(paths.base_conf(), paths.data_directory)); !written) {
-      return tl::unexpected("could not " + written.error().message());
+      return std::unexpected("could not " + written.error().message());
     }
   }
   return paths.base_name + ".base.conf";
@@ -60,9 +60,9 @@ FileResult check_directory(const std::string& configured, const std::string& dat
   const std::string path = configured.starts_with('/') ? configured : data_directory + "/" + configured;
   std::error_code error;
   fs::create_directories(path, error);
-  if (error) return tl::unexpected(fmt::format("could not create the directory {}: {}", path, error.message()));
-  if (!fs::is_directory(path, error)) return tl::unexpected(fmt::format("{} is not a directory", path));
-  if (::access(path.c_str(), W_OK | X_OK) != 0) return tl::unexpected(fmt::format("the directory {} is not writable", path));
+  if (error) return std::unexpected(fmt::format("could not create the directory {}: {}", path, error.message()));
+  if (!fs::is_directory(path, error)) return std::unexpected(fmt::format("{} is not a directory", path));
+  if (::access(path.c_str(), W_OK | X_OK) != 0) return std::unexpected(fmt::format("the directory {} is not writable", path));
   return {};
 }
 
@@ -78,8 +78,8 @@ std::string backup_of(const std::string& file, const ConfigPaths& paths) {
 
 FileResult copy(const std::string& from, const std::string& to, mode_t mode) {
   const auto content = system::read_file(from, kMaxConfigFile);
-  if (!content) return tl::unexpected("could not " + content.error().message());
-  if (auto written = write_if_changed(to, *content, mode); !written) return tl::unexpected(written.error());
+  if (!content) return std::unexpected("could not " + content.error().message());
+  if (auto written = write_if_changed(to, *content, mode); !written) return std::unexpected(written.error());
   return {};
 }
 
@@ -88,10 +88,10 @@ FileResult copy(const std::string& from, const std::string& to, mode_t mode) {
 model::Result<WrittenConfig, std::string> write_config(const ConfigFiles& files) {
   const ConfigPaths& paths = files.paths;
   for (const auto& directory : files.directories) {
-    if (auto checked = check_directory(directory, paths.data_directory); !checked) return tl::unexpected(checked.error());
+    if (auto checked = check_directory(directory, paths.data_directory); !checked) return std::unexpected(checked.error());
   }
   auto include = prepare_include(paths);
-  if (!include) return tl::unexpected(include.error());
+  if (!include) return std::unexpected(include.error());
   PostgresqlConf conf = files.conf;
   conf.include = *include;
 
@@ -120,13 +120,13 @@ model::Result<WrittenConfig, std::string> write_config(const ConfigFiles& files)
   if (files.hba) result.overwritten = overwritten_rules(read_config(paths.hba()), render_hba(*files.hba));
   if (result.overwritten) {
     result.copy = fmt::format("{}.edited-{}", paths.hba(), result.overwritten->checksum);
-    if (auto copied = copy(paths.hba(), result.copy, mode_for(paths.hba(), paths.data_directory)); !copied) return tl::unexpected(copied.error());
+    if (auto copied = copy(paths.hba(), result.copy, mode_for(paths.hba(), paths.data_directory)); !copied) return std::unexpected(copied.error());
   }
   for (const auto& file : wanted) {
     auto written = write_if_changed(file.path, file.content, file.mode);
     // A primary without inodes has to name a new synchronous standby before it can hand over.
     if (!written) with_spare_inodes(paths.data_directory, [&] { written = write_if_changed(file.path, file.content, file.mode); });
-    if (!written) return tl::unexpected(written.error());
+    if (!written) return std::unexpected(written.error());
     result.changed = result.changed || *written;
   }
   return result;
@@ -136,9 +136,9 @@ std::string read_config(const std::string& path) { return system::read_file(path
 
 FileResult remove_from_auto_conf(const ConfigPaths& paths, const std::set<std::string>& names) {
   const auto content = system::read_file(paths.auto_conf(), kMaxConfigFile);
-  if (!content) return tl::unexpected("could not " + content.error().message());
+  if (!content) return std::unexpected("could not " + content.error().message());
   const auto written = write_if_changed(paths.auto_conf(), without_settings(*content, names), file_mode_in(paths.data_directory));
-  if (!written) return tl::unexpected(written.error());
+  if (!written) return std::unexpected(written.error());
   return {};
 }
 
@@ -158,7 +158,7 @@ FileResult restore_config_backups(const ConfigPaths& paths) {
       if (auto copied = copy(backup, file, mode_for(file, paths.data_directory)); !copied) return copied;
     } else if (file == paths.ident()) {
       if (auto written = system::write_atomically(file, "", mode_for(file, paths.data_directory)); !written) {
-        return tl::unexpected("could not " + written.error().message());
+        return std::unexpected("could not " + written.error().message());
       }
     }
   }
@@ -172,7 +172,7 @@ FileResult append_lines(const std::string& path, const std::vector<std::string>&
   for (const auto& line : lines) content += line + "\n";
   struct stat info {};
   const mode_t mode = ::stat(path.c_str(), &info) == 0 ? info.st_mode & 0777 : 0600;
-  if (auto written = system::write_atomically(resolved(path), content, mode); !written) return tl::unexpected("could not " + written.error().message());
+  if (auto written = system::write_atomically(resolved(path), content, mode); !written) return std::unexpected("could not " + written.error().message());
   return {};
 }
 

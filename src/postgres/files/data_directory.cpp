@@ -23,8 +23,8 @@ namespace fs = std::filesystem;
 
 constexpr const char* kOwnWalFile = "/matriarch.own_wal";
 
-tl::unexpected<std::string> failed(std::string_view what, const std::string& path, const std::error_code& error) {
-  return tl::unexpected(fmt::format("could not {} {}: {}", what, path, error.message()));
+std::unexpected<std::string> failed(std::string_view what, const std::string& path, const std::error_code& error) {
+  return std::unexpected(fmt::format("could not {} {}: {}", what, path, error.message()));
 }
 
 FileResult remove_file(const std::string& path) {
@@ -103,7 +103,7 @@ bool mark_by_attribute(const std::string& data_directory) {
 FileResult mark_rewinding(const std::string& data_directory) {
   if (mark_by_attribute(data_directory)) return {};
   if (auto written = system::write_atomically(rewind_file(data_directory), identity_of(data_directory)); !written) {
-    return tl::unexpected(written.error().message());
+    return std::unexpected(written.error().message());
   }
   return {};
 }
@@ -125,7 +125,7 @@ bool is_half_rewound(const std::string& data_directory) {
 
 FileResult mark_own_wal(const std::string& data_directory) {
   if (auto created = create_empty(data_directory + kOwnWalFile, file_mode_in(data_directory)); !created) return created;
-  if (auto synced = system::sync_path(data_directory); !synced) return tl::unexpected(synced.error().message());
+  if (auto synced = system::sync_path(data_directory); !synced) return std::unexpected(synced.error().message());
   return {};
 }
 
@@ -172,7 +172,7 @@ FileResult close_own_key(const std::string& file) {
   struct stat status {};
   const bool is_open = ::stat(file.c_str(), &status) == 0 && status.st_uid == ::geteuid() && (status.st_mode & 0077) != 0;
   if (!is_open || ::chmod(file.c_str(), status.st_mode & 0700) == 0) return {};
-  return tl::unexpected(fmt::format("could not change the mode of {}: {}", file, std::generic_category().message(errno)));
+  return std::unexpected(fmt::format("could not change the mode of {}: {}", file, std::generic_category().message(errno)));
 }
 
 FileResult close_to_others(const std::string& data_directory) {
@@ -180,7 +180,7 @@ FileResult close_to_others(const std::string& data_directory) {
   struct stat status {};
   const bool is_open = ::stat(data_directory.c_str(), &status) == 0 && (status.st_mode & kOthersAndWritingGroup) != 0;
   if (!is_open || ::chmod(data_directory.c_str(), 0700) == 0) return {};
-  return tl::unexpected(
+  return std::unexpected(
       fmt::format("could not change the mode of {}: {}", data_directory, std::generic_category().message(errno)));
 }
 

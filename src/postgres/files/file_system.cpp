@@ -33,7 +33,7 @@ TroubleKind kind_if_full(Holds holds, TroubleKind of_data) {
 }
 
 FileSystemLook measure_room(const std::string& directory, Holds holds) {
-  struct statvfs room {};
+  struct statvfs room{};
   if (::statvfs(directory.c_str(), &room) != 0 || room.f_blocks == 0) return {};
   FileSystemLook look{.used = percent_taken(room.f_blocks - room.f_bfree, room.f_bavail)};
   const auto free = static_cast<std::uint64_t>(room.f_bavail) * room.f_frsize;
@@ -113,8 +113,8 @@ FileSystemLook look_at_file_system(const std::string& directory, Holds holds) {
 }
 
 bool are_on_two_devices(const std::string& one, const std::string& other) {
-  struct stat first {};
-  struct stat second {};
+  struct stat first{};
+  struct stat second{};
   return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 && first.st_dev != second.st_dev;
 }
 

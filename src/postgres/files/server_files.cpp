@@ -62,9 +62,9 @@ FileResult attempt(const std::function<void()>& work) {
     work();
     return {};
   } catch (const fs::filesystem_error& error) {
-    return tl::unexpected(fmt::format("{}: {}", error.path1().string(), error.code().message()));
+    return std::unexpected(fmt::format("{}: {}", error.path1().string(), error.code().message()));
   } catch (const std::runtime_error& error) {
-    return tl::unexpected(error.what());
+    return std::unexpected(error.what());
   }
 }
 

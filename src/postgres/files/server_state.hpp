@@ -30,7 +30,7 @@ inline constexpr std::array kServerState{"PG_VERSION",        "base",
                                          "matriarch.own_wal", "matriarch.removing"};
 
 inline bool is_server_state(std::string_view name) {
-  return std::ranges::find(kServerState, name) != kServerState.end();
+  return std::ranges::contains(kServerState, name);
 }
 
 // Of an entry of a tablespace, as in PG_15_202209061. A copy that somebody has made beside it has another name.

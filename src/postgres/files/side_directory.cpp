@@ -51,7 +51,7 @@ model::Result<Vacated, std::string> vacate(const std::string& data_directory) {
     remove_ours(aside_of(data_directory));
     vacated.is_aside = system::rename_durably(data_directory, aside_of(data_directory)).has_value();
   }).and_then([&] { return remove_with_the_rest(data_directory, vacated.left); });
-  if (!done) return tl::unexpected(done.error());
+  if (!done) return std::unexpected(done.error());
   return vacated;
 }
 
@@ -72,15 +72,15 @@ model::Result<std::string, std::string> settle_interrupted_work(const std::strin
     return [path] { return fmt::format("the removal of {} was interrupted: removed the rest", path); };
   };
   const auto has_moved = settle_workplace(data_directory);
-  if (!has_moved) return tl::unexpected(has_moved.error());
+  if (!has_moved) return std::unexpected(has_moved.error());
   if (*has_moved) {
-    return close_to_others(data_directory).map([&] {
+    return close_to_others(data_directory).transform([&] {
       return fmt::format("a rewind or copy in {} was interrupted: moved its files to their places", data_directory);
     });
   }
-  if (is_half_removed(data_directory)) return remove_data(data_directory).map(of_removal(data_directory));
+  if (is_half_removed(data_directory)) return remove_data(data_directory).transform(of_removal(data_directory));
   const std::string aside = aside_of(data_directory);
-  if (is_half_removed(aside)) return discard_aside(data_directory).map(of_removal(aside));
+  if (is_half_removed(aside)) return discard_aside(data_directory).transform(of_removal(aside));
   // Not put back: a method may go on writing from another host, and nothing tells how long ago this was.
   if (system::exists(aside + kControlFile)) {
     return fmt::format(

@@ -32,11 +32,11 @@ bool may_be_data_of_extension(const fs::path& path) {
                                           ".jks",    ".gpg", ".gz",  ".zst", ".xz",  ".tar", ".dump"};
   std::error_code is_none;
   if (!fs::is_regular_file(fs::symlink_status(path, is_none)) ||
-      std::ranges::count(kOfKeysAndArchives, path.extension()) > 0)
+      std::ranges::contains(kOfKeysAndArchives, path.extension()))
     return false;
   std::string beginning(4096, ' ');
   std::ifstream(path, std::ios::binary).read(beginning.data(), std::ssize(beginning));
-  return beginning.find('\0') != std::string::npos;
+  return beginning.contains('\0');
 }
 
 // Errors are ignored: only a tool that needs the copy misses it, and that tool then says so.
@@ -66,7 +66,7 @@ constexpr std::array kNotes{"patroni.dynamic.json", ".pg_wal", ".recovered", ".r
 constexpr std::array kOfNobody{"lost+found", ".clone", ".matriarch-work", kCopyOwed, kKeptFiles};
 
 bool is_among(const auto& names, std::string_view name) {
-  return std::ranges::count(names, name) > 0;
+  return std::ranges::contains(names, name);
 }
 
 std::string_view original_of(std::string_view name) {
@@ -137,8 +137,8 @@ FileResult shelter_site_files(const std::string& data_directory, bool leaves_cop
     }
   }
   if (left.empty()) return {};
-  return tl::unexpected(fmt::format("the member's own {} in {} stay in the way of the replica method: {}",
-                                    fmt::join(left, ", "), data.string(), why));
+  return std::unexpected(fmt::format("the member's own {} in {} stay in the way of the replica method: {}",
+                                     fmt::join(left, ", "), data.string(), why));
 }
 
 FileResult bring_site_files_back(const std::string& data_directory) {
@@ -156,7 +156,7 @@ FileResult bring_site_files_back(const std::string& data_directory) {
   }
   std::error_code failed;
   if (fs::remove(shelter, failed)) return {};
-  return tl::unexpected(
+  return std::unexpected(
       fmt::format("files of this member stay in {}: {}", shelter.string(), why.empty() ? failed.message() : why));
 }
 

@@ -50,7 +50,7 @@ FileResult keep_history_file(const std::string& data_directory, model::Timeline 
   const std::string path = path_of(data_directory, timeline);
   if (system::exists(path)) return {};
   if (const auto written = system::write_atomically(path, content, file_mode_in(data_directory)); !written)
-    return tl::unexpected(fmt::format("could not create {}: {}", path, written.error().message()));
+    return std::unexpected(fmt::format("could not create {}: {}", path, written.error().message()));
   return {};
 }
 
@@ -68,7 +68,7 @@ FileResult remove_newest_stand_ins(const std::string& data_directory, model::Tim
     const std::string path = path_of(data_directory, timeline);
     if (timeline <= down_to || !is_stand_in(path)) break;
     if (::unlink(path.c_str()) != 0 && errno != ENOENT) {
-      return tl::unexpected(
+      return std::unexpected(
           fmt::format("could not remove {}: {}", path, std::error_code(errno, std::generic_category()).message()));
     }
   }

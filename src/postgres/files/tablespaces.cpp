@@ -189,7 +189,7 @@ std::map<std::string, SeenTablespace> look_at_tablespaces(const std::string& dat
     if (!is_all_digits(link->path())) continue;
     SeenTablespace& seen = found[link->path().filename()];
     for (fs::directory_iterator one(link->path(), failed); one != end(one); one.increment(failed)) {
-      struct stat status {};
+      struct stat status{};
       if (is_tablespace_of(version, one->path().filename().native()) &&
           ::access(one->path().c_str(), R_OK | W_OK | X_OK) == 0 && ::stat(one->path().c_str(), &status) == 0)
         seen = {status.st_ino, has_tables(one->path()), one->path()};

@@ -38,8 +38,7 @@ bool copy_part(int from, int to, std::uint64_t begin, std::uint64_t end) {
 
 // Whether `path` still names the open file. The server may have recycled it meanwhile, under another name.
 bool still_is(const std::string& path, int fd) {
-  struct stat named {
-  }, open{};
+  struct stat named{}, open{};
   return ::stat(path.c_str(), &named) == 0 && ::fstat(fd, &open) == 0 && named.st_ino == open.st_ino;
 }
 
@@ -55,9 +54,9 @@ FileResult copy_segment(const std::string& source, const std::string& target, st
   if (!is_copied || failed != 0 || ::fsync(to.get()) != 0) {
     const std::string why = reason(failed != 0 ? failed : errno);
     ::unlink(temporary.c_str());
-    return tl::unexpected(fmt::format("could not copy {} to {}: {}", source, target, why));
+    return std::unexpected(fmt::format("could not copy {} to {}: {}", source, target, why));
   }
-  return system::rename_durably(temporary, target).map_error(&system::SystemError::message);
+  return system::rename_durably(temporary, target).transform_error(&system::SystemError::message);
 }
 
 // Marks a file that we make as archived, since it has only the beginning. The archive has, or gets, the whole file from
@@ -65,7 +64,7 @@ FileResult copy_segment(const std::string& source, const std::string& target, st
 FileResult keep_from_archive(const std::string& wal, const std::string& name) {
   const std::string path = fmt::format("{}/archive_status/{}.done", wal, name);
   if (!system::Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600))) {
-    return tl::unexpected(fmt::format("could not create {}: {}", path, reason(errno)));
+    return std::unexpected(fmt::format("could not create {}: {}", path, reason(errno)));
   }
   return {};
 }
@@ -84,7 +83,7 @@ FileResult complete_beginning(const std::string& hidden, const std::string& begu
                               std::uint64_t length) {
   const system::Fd from(::open(hidden.c_str(), O_RDONLY | O_CLOEXEC)), to(::open(begun.c_str(), O_RDWR | O_CLOEXEC));
   if ((!from || !to) && errno == ENOENT) return {};
-  if (!from || !to) return tl::unexpected(fmt::format("could not open {} and {}: {}", hidden, begun, reason(errno)));
+  if (!from || !to) return std::unexpected(fmt::format("could not open {} and {}: {}", hidden, begun, reason(errno)));
   const std::uint64_t page = number_in<std::uint32_t>(from, kPageSizeAt);
   const auto written_from = [&](const system::Fd& file, std::uint64_t at) {
     while (page > 0 && at < length && number_in<std::uint64_t>(file, at + kPageAddressAt) == address + at) at += page;
@@ -98,7 +97,7 @@ FileResult complete_beginning(const std::string& hidden, const std::string& begu
   if (held <= received) return {};
   const std::uint64_t last_page = received - std::min(received, page);  // it may have come in part
   if (copy_part(from.get(), to.get(), last_page, held) && ::fdatasync(to.get()) == 0) return {};
-  return tl::unexpected(fmt::format("could not complete {} from {}: {}", begun, hidden, reason(errno)));
+  return std::unexpected(fmt::format("could not complete {} from {}: {}", begun, hidden, reason(errno)));
 }
 
 bool is_written_to_its_end(const std::string& path, std::uint64_t address, std::uint64_t size) {
@@ -171,10 +170,10 @@ model::Result<std::vector<std::string>> restore_timeline_ends(const std::string&
     const bool is_one_file = began.value / size == ended.lsn.value / size;
     if (!is_one_file || system::exists(path(name)) || !system::exists(path(next))) continue;
     const auto free = system::free_space(wal);
-    if (!free || *free / 4 < size) return tl::unexpected(std::string("the disk is nearly full"));
+    if (!free || *free / 4 < size) return std::unexpected(std::string("the disk is nearly full"));
     auto done = keep_from_archive(wal, name);
     if (done) done = copy_segment(path(next), path(name), ended.lsn.value % size, file_mode_in(data_directory));
-    if (!done) return tl::unexpected(done.error());
+    if (!done) return std::unexpected(done.error());
     made.push_back(name);
   }
   return made;

@@ -209,7 +209,7 @@ void remove_unfinished_copy(const fs::path& data) {
 }
 
 void add_bytes(const fs::path& top, std::map<dev_t, std::pair<fs::path, std::uintmax_t>>& by_disk) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(top.c_str(), &status) != 0) return;
   std::uintmax_t& bytes = by_disk.try_emplace(status.st_dev, top, 0).first->second.second;
   std::error_code unreadable;
@@ -230,7 +230,7 @@ model::Result<std::string, std::string> prepare_rewind(const std::string& data_d
   });
   if (entered) return (data / kWork).string();
   const FileResult left = leave_workplace(data_directory);
-  return tl::unexpected(left ? entered.error() : entered.error() + "; " + left.error());
+  return std::unexpected(left ? entered.error() : entered.error() + "; " + left.error());
 }
 
 FileResult leave_workplace(const std::string& data_directory) {
@@ -257,7 +257,7 @@ model::Result<CopyPlan, std::string> prepare_copy(const std::string& data_direct
     if (wishes.wal_directory.empty() && is_anchored(data / "pg_wal")) wishes.wal_directory = real_path(data / "pg_wal");
     if (!wishes.wal_directory.empty()) plan.wal_directory = make_work_in(wishes.wal_directory, plan.target);
   });
-  if (!prepared) return tl::unexpected(prepared.error());
+  if (!prepared) return std::unexpected(prepared.error());
   return plan;
 }
 
@@ -312,7 +312,7 @@ model::Result<bool, std::string> settle_workplace(const std::string& data_direct
     leave(data);
     remove_unfinished_copy(data);
   });
-  if (!settled) return tl::unexpected(settled.error());
+  if (!settled) return std::unexpected(settled.error());
   return was_there;
 }
 

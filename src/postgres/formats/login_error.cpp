@@ -41,7 +41,7 @@ LoginError read_login_error(std::string_view verbose_message) {
 
 bool tells_of_no_server(std::string_view message) {
   constexpr std::array kWords{"timed out", "timeout expired", "Connection refused", "No route to host", "unreachable"};
-  return std::ranges::any_of(kWords, [&](const char* words) { return message.find(words) != std::string_view::npos; });
+  return std::ranges::any_of(kWords, [&](const char* words) { return message.contains(words); });
 }
 
 std::string causes_in(std::string_view what) {
@@ -50,7 +50,7 @@ std::string causes_in(std::string_view what) {
     part = trim(part);
     if (part.starts_with("Is the server running")) continue;
     if (part.starts_with("connection to server")) part = behind_first(behind_first(part, " failed: "), ":  ");
-    if (causes.find(part) == std::string::npos) causes.append(causes.empty() ? "" : "; ").append(part);
+    if (!causes.contains(part)) causes.append(causes.empty() ? "" : "; ").append(part);
   }
   return causes;
 }

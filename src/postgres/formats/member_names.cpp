@@ -27,9 +27,8 @@ std::string reserved_names(const model::Cluster& cluster, const std::string& bef
 
 bool releases_a_name(const std::string& before, const std::string& after) {
   const auto kept = split(after, ',');
-  return std::ranges::any_of(split(before, ','), [&](std::string_view name) {
-    return !name.empty() && std::ranges::find(kept, name) == kept.end();
-  });
+  return std::ranges::any_of(
+      split(before, ','), [&](std::string_view name) { return !name.empty() && !std::ranges::contains(kept, name); });
 }
 
 }  // namespace matriarch::postgres

@@ -63,9 +63,8 @@ void SlotLosses::follow_record(const model::Cluster& cluster, News& news) {
     told_as_ended_.erase(harm.key());
     news.cleared.push_back(std::move(harm));
   }
-  std::erase_if(unrecorded_, [&](const auto& name) {
-    return model::has_harm(cluster.harms.document, {model::kSlotLost, name});
-  });
+  std::erase_if(unrecorded_,
+                [&](const auto& name) { return model::has_harm(cluster.harms.document, {model::kSlotLost, name}); });
 }
 
 // Without protect_commits a permanent slot is made anew after a failover, as under Patroni.

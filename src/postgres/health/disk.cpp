@@ -256,7 +256,7 @@ asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) 
 // An empty file says that it was released, also to the next agent.
 system::SystemResult<Ballast> trim_ballast(const std::string& wal_directory, std::uint64_t size, std::uint64_t free) {
   const std::string file = wal_directory + kBallastName;
-  struct stat found {};
+  struct stat found{};
   const bool exists = ::stat(file.c_str(), &found) == 0;
   const auto carried = static_cast<std::uint64_t>(found.st_size);
   if (size == 0) {

@@ -24,7 +24,7 @@ asio::awaitable<std::string> reserved_names_in_file(Site& site) {
 asio::awaitable<std::string> names_in_file(Site& site) {
   auto read = [path = site.paths().conf()]() -> model::Result<std::string, std::string> {
     const auto text = system::read_file(path, kMaxConfSize);
-    if (!text) return tl::unexpected(path + ": " + text.error().message());
+    if (!text) return std::unexpected(path + ": " + text.error().message());
     return written_parameter(*text, "synchronous_standby_names");
   };
   const auto names = co_await on_file_thread(site.files, std::move(read));

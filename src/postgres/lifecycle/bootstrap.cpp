@@ -119,7 +119,7 @@ asio::awaitable<Outcome> take_over_restored(std::shared_ptr<Site> site, const mo
   const bool has_recovery = !how.recovery_conf.empty(), keeps = how.keep_existing_recovery_conf;
   auto arrange = [paths = site->paths(), has_recovery, keeps, is_standby_mode]() -> FileResult {
     if (auto restored = restore_config_backups(paths); !restored) return restored;
-    if (::unlink((paths.data_directory + "/promote").c_str()) != 0 && errno != ENOENT) return tl::unexpected("could not remove " + paths.data_directory + "/promote");
+    if (::unlink((paths.data_directory + "/promote").c_str()) != 0 && errno != ENOENT) return std::unexpected("could not remove " + paths.data_directory + "/promote");
     if (has_recovery) return is_standby_mode ? make_standby_signal(paths.data_directory) : make_recovery_signal(paths.data_directory);
     return keeps ? FileResult() : remove_signal_files(paths.data_directory);
   };
@@ -134,7 +134,7 @@ asio::awaitable<Outcome> leave_custom_mode(std::shared_ptr<Site> site) {
   auto arrange = [paths = site->paths(), manages_hba]() -> FileResult {
     if (auto removed = remove_signal_files(paths.data_directory); !removed) return removed;
     if (manages_hba) return FileResult();
-    if (::unlink(paths.hba().c_str()) != 0 && errno != ENOENT) return tl::unexpected("could not remove " + paths.hba());
+    if (::unlink(paths.hba().c_str()) != 0 && errno != ENOENT) return std::unexpected("could not remove " + paths.hba());
     return restore_config_backups(paths);
   };
   const auto arranged = co_await on_file_thread(site->files, std::move(arrange));

@@ -43,8 +43,7 @@ bool may_be_a_server(pid_t pid, const LockPlaces& places) {
   const auto executable = system::process_executable(pid);
   if (!executable) return executable.error().code != ENOENT;  // a zombie has none
   const std::string name = std::filesystem::path(*executable).filename();
-  return name.find("postgres") != std::string::npos || name.starts_with("postmaster") ||
-         name.starts_with(places.program);
+  return name.contains("postgres") || name.starts_with("postmaster") || name.starts_with(places.program);
 }
 
 // A file that cannot be read is the server's to complain of.
@@ -95,11 +94,12 @@ model::Result<std::vector<std::string>> remove_unused_locks(const LockPlaces& pl
                                                             const std::vector<std::string>& suspects) {
   const auto sign = sign_of_a_server(places);
   auto files = refused_lock_files(places);
-  std::erase_if(files, [&](const auto& file) { return std::ranges::find(suspects, file) == suspects.end(); });
+  std::erase_if(files, [&](const auto& file) { return !std::ranges::contains(suspects, file); });
   for (const auto& file : files) {
-    if (sign) return tl::unexpected(fmt::format("the lock file {} names no server, but {}", file, *sign));
+    if (sign) return std::unexpected(fmt::format("the lock file {} names no server, but {}", file, *sign));
     if (const auto removed = system::remove_tree(file); !removed)
-      return tl::unexpected(fmt::format("remove the unused lock file {} by hand: {}", file, removed.error().message()));
+      return std::unexpected(
+          fmt::format("remove the unused lock file {} by hand: {}", file, removed.error().message()));
   }
   return files;
 }

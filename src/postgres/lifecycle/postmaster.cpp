@@ -175,9 +175,9 @@ asio::awaitable<void> follow(std::shared_ptr<Site> site, ProcessId process) {
 
 model::Result<void, std::string> follow_postmaster(const std::shared_ptr<Site>& site, ProcessId process) {
   const auto stat = system::process_stat(process.pid);
-  if (!stat || stat->start_ticks != process.start_ticks) return tl::unexpected(std::string("the postmaster has ended"));
+  if (!stat || stat->start_ticks != process.start_ticks) return std::unexpected(std::string("the postmaster has ended"));
   auto pidfd = system::open_pidfd_of(*stat);
-  if (!pidfd) return tl::unexpected(pidfd.error().message());
+  if (!pidfd) return std::unexpected(pidfd.error().message());
 
   Postmaster& postmaster = site->postmaster;
   system::Fd end(::fcntl(pidfd->get(), F_DUPFD_CLOEXEC, 0));
@@ -243,7 +243,7 @@ model::Result<bool, std::string> signal_postmaster(Site& site, int signal) {
   const auto sent = system::send_signal(site.postmaster.pidfd, signal);
   if (sent) return true;
   if (sent.error().code == ESRCH) return false;
-  return tl::unexpected(fmt::format("could not signal the postmaster: {}", sent.error().message()));
+  return std::unexpected(fmt::format("could not signal the postmaster: {}", sent.error().message()));
 }
 
 asio::awaitable<bool> await_end(Site& site, Deadline deadline) {

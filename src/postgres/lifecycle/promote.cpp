@@ -169,7 +169,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
     pace_archive(site, recovery.replayed);
     co_await sleep_for(model::Milliseconds(5));
   }
-  co_return tl::unexpected(ports::PostgresError{.what = fmt::format("promotion is not finished after {} ms", timeout.count()), .still_starting = true});
+  co_return std::unexpected(ports::PostgresError{.what = fmt::format("promotion is not finished after {} ms", timeout.count()), .still_starting = true});
 }
 
 void interrupt_recovery_end(Site& site) {

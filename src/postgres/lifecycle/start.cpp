@@ -86,7 +86,7 @@ asio::awaitable<Outcome> await_running(std::shared_ptr<Site> site, ProcessId pro
     if (!site->postmaster.is(process)) co_return failure("PostgreSQL ended while it was starting");
     if (!site->board.now().is_starting()) co_return Outcome();
     const bool changed = co_await site->postmaster.state_changed.wait_beyond(seen, deadline);
-    if (!changed) co_return tl::unexpected(ports::PostgresError{.what = "PostgreSQL is still starting", .still_starting = true});
+    if (!changed) co_return std::unexpected(ports::PostgresError{.what = "PostgreSQL is still starting", .still_starting = true});
   }
 }
 
@@ -128,7 +128,7 @@ asio::awaitable<void> make_postmaster(std::shared_ptr<Site> site, std::shared_pt
   if (launched && (!birth->is_awaited || fences != site->fences)) {
     // Whoever wanted it was cancelled, or the fence came and could not see it.
     co_await kill_server(*launched, site->directory.real_path, deadline_in(model::Milliseconds(1000)));
-    launched = tl::unexpected(std::string("PostgreSQL was killed while it was being started"));
+    launched = std::unexpected(std::string("PostgreSQL was killed while it was being started"));
   }
   birth->outcome = std::move(launched);
   site->postmaster.state_changed.notify_all();

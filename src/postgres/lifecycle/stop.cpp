@@ -179,7 +179,7 @@ asio::awaitable<model::Result<void, std::string>> end_postmaster(std::shared_ptr
   const ProcessId process = *site->postmaster.process;
   site->postmaster.end_expected = true;
   const auto sent = signal_postmaster(*site, signal_of(request.mode));
-  if (!sent) co_return tl::unexpected(sent.error());
+  if (!sent) co_return std::unexpected(sent.error());
   if (options.is_restart || request.leaves_archiving) co_await leave_archiving_for_later(*site, process);
   const Deadline deadline = limit_from_now(request);
   if (request.another_archives) co_await leave_archiving_to_another(*site, process, request, deadline);

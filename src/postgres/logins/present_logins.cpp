@@ -32,14 +32,14 @@ asio::awaitable<model::Result<boost::json::array>> present_logins(std::shared_pt
                                                                   Deadline deadline) {
   const Conninfo conninfo = local_conninfo(*settings, {}, "logins");
   const auto connection = co_await Connection::open(conninfo, deadline);
-  if (!connection) co_return tl::unexpected(connection.error().what);
+  if (!connection) co_return std::unexpected(connection.error().what);
   const auto rows = co_await (*connection)->query(kPresentLogins, deadline);
-  if (!rows) co_return tl::unexpected(rows.error().what);
+  if (!rows) co_return std::unexpected(rows.error().what);
   boost::json::array logins;
   for (const Row& row : *rows) {
     boost::system::error_code unreadable;
     logins.push_back(boost::json::parse(row[0].value_or(""), unreadable));
-    if (unreadable) co_return tl::unexpected(std::string("the name of a user or a database is no UTF-8"));
+    if (unreadable) co_return std::unexpected(std::string("the name of a user or a database is no UTF-8"));
   }
   co_return logins;
 }

@@ -17,7 +17,7 @@ Conninfo for_passwords(const model::Settings& settings) {
 asio::awaitable<model::Result<StoredPasswords>> stored_passwords(std::shared_ptr<const model::Settings> settings,
                                                                  Deadline deadline) {
   const auto connection = co_await Connection::open(for_passwords(*settings), deadline);
-  if (!connection) co_return tl::unexpected(connection.error().what);
+  if (!connection) co_return std::unexpected(connection.error().what);
   const auto& own = settings->postgresql;
   std::string sql =
       "SELECT 'user', rolname::text, rolpassword FROM pg_catalog.pg_authid WHERE rolname IN ($1, $2, $3) "
@@ -31,7 +31,7 @@ asio::awaitable<model::Result<StoredPasswords>> stored_passwords(std::shared_ptr
   names.push_back(own.replication.username);
   names.push_back(own.rewind.value_or(own.superuser).username);
   const auto rows = co_await (*connection)->query(std::move(sql), std::move(names), deadline);
-  if (!rows) co_return tl::unexpected(rows.error().what);
+  if (!rows) co_return std::unexpected(rows.error().what);
   StoredPasswords stored;
   for (const Row& row : *rows) {
     if (row[0] == "user") stored.verifiers.emplace(row[1].value_or(""), row[2].value_or(""));
@@ -46,19 +46,19 @@ asio::awaitable<model::Result<void>> store_passwords(std::shared_ptr<const model
                                                      std::map<std::string, std::string> passwords,
                                                      StoredPasswords before, Deadline deadline) {
   const auto opened = co_await Connection::open(for_passwords(*settings), deadline);
-  if (!opened) co_return tl::unexpected(opened.error().what);
+  if (!opened) co_return std::unexpected(opened.error().what);
   Connection& connection = **opened;
   const auto silent = co_await silence_logging(connection, deadline);
-  if (!silent) co_return tl::unexpected(silent.error().what);
+  if (!silent) co_return std::unexpected(silent.error().what);
   std::string sql;  // one message is one transaction
   for (const auto& [user, password] : passwords) {
     const auto verifier = connection.encrypt_password(
         user, password, before.verifiers[user].starts_with("md5") ? "md5" : "scram-sha-256");
-    if (!verifier) co_return tl::unexpected(fmt::format("the password of {} could not be encrypted", user));
+    if (!verifier) co_return std::unexpected(fmt::format("the password of {} could not be encrypted", user));
     sql += fmt::format("ALTER ROLE {} PASSWORD {};", connection.identifier(user), connection.literal(*verifier));
   }
   const auto done = co_await connection.query(std::move(sql), deadline);
-  if (!done) co_return tl::unexpected(done.error().what);
+  if (!done) co_return std::unexpected(done.error().what);
   co_return model::Result<void>();
 }
 

@@ -82,7 +82,7 @@ asio::awaitable<model::Result<CommandResult, std::string>> run_child(FileThreads
   auto work = std::make_shared<Command>(std::move(command));
   auto launch = [work] { return std::make_shared<system::SystemResult<Running>>(Running::start(std::move(*work))); };
   const auto started = co_await on_file_thread(threads, std::move(launch));
-  if (!*started) co_return tl::unexpected(started->error().message());
+  if (!*started) co_return std::unexpected(started->error().message());
   Running running = std::move(**started);
 
   co_await asio::this_coro::throw_if_cancelled(false);

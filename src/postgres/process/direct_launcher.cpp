@@ -23,7 +23,7 @@ asio::awaitable<model::Result<ProcessId, std::string>> DirectLauncher::launch(La
     return std::make_shared<system::SystemResult<system::Child>>(system::spawn(options));
   };
   const auto child = co_await on_file_thread(threads_, std::move(start));
-  if (!*child) co_return tl::unexpected(child->error().message());
+  if (!*child) co_return std::unexpected(child->error().message());
   const pid_t pid = (*child)->pid;
   children_.insert_or_assign(pid, std::move(**child));
   // Not reaped yet, so that the pid is still its own, dead or alive.
@@ -51,7 +51,7 @@ asio::awaitable<model::Result<void, std::string>> DirectLauncher::fence(ProcessI
       (void)system::send_signal(*pidfd, SIGKILL);  // ESRCH: it has ended
       asio::posix::stream_descriptor end(executor_, ::fcntl(pidfd->get(), F_DUPFD_CLOEXEC, 0));
       const bool gone = co_await wait_ready(end, asio::posix::stream_descriptor::wait_read, deadline_in(limit));
-      if (!gone) co_return tl::unexpected(std::string("SIGKILL is pending for the postmaster"));
+      if (!gone) co_return std::unexpected(std::string("SIGKILL is pending for the postmaster"));
     }
   }
   (void)exit_of(process);

@@ -23,7 +23,7 @@ namespace {
 constexpr std::size_t kMostOfAFile = 65'536;
 
 bool contains_any(std::string_view text, std::initializer_list<std::string_view> parts) {
-  return std::ranges::any_of(parts, [&](std::string_view part) { return text.find(part) != std::string_view::npos; });
+  return std::ranges::any_of(parts, [&](std::string_view part) { return text.contains(part); });
 }
 
 // Clients that come too early or are sent away, processes that end because another one did.

@@ -38,7 +38,7 @@ std::optional<ServerProcess> ServerProcess::find(pid_t postmaster, std::string_v
     const auto arguments = system::process_arguments(child.pid);
     if (!arguments || arguments->empty()) continue;
     const std::string title = arguments->front() + " ";
-    if (is_client_backend(title) || title.find(in_title) == std::string::npos) continue;
+    if (is_client_backend(title) || !title.contains(in_title)) continue;
     ServerProcess found;
     found.process_ = child;
     for (const std::string_view word : split(title, ' ')) {

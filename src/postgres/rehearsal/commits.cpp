@@ -47,7 +47,7 @@ bool could_be_confirmed(const model::PostgresNode& node) {
 asio::awaitable<QueryResult<Rows>> commit_probe(const Site& site) {
   const Deadline deadline = deadline_in(kRehearsalPatience);
   const auto connection = co_await Connection::open(rehearsal_conninfo(site), deadline);
-  if (!connection) co_return tl::unexpected(connection.error());
+  if (!connection) co_return std::unexpected(connection.error());
   co_return co_await (*connection)->query(kProbe, deadline);
 }
 
@@ -59,7 +59,7 @@ bool CommitWatch::has_seen_one_within(std::chrono::seconds time) const {
 
 asio::awaitable<QueryResult<void>> CommitWatch::find_commit(Site& site) {
   const auto last = co_await site.session.query(kLastCommit, site.tool_deadline());
-  if (!last) co_return tl::unexpected(last.error());
+  if (!last) co_return std::unexpected(last.error());
   const Row& row = last->at(0);
   const std::uint64_t before = std::exchange(next_id_, to_number<std::uint64_t>(row.at(0).value_or("")).value_or(0));
   if (before != 0 && next_id_ > before) {
@@ -70,7 +70,7 @@ asio::awaitable<QueryResult<void>> CommitWatch::find_commit(Site& site) {
   }
   if (awaited_ || has_seen_one_within(1h) || !could_be_confirmed(site.board.now())) co_return QueryResult<void>();
   const auto probed = co_await commit_probe(site);
-  if (!probed) co_return tl::unexpected(probed.error());
+  if (!probed) co_return std::unexpected(probed.error());
   awaited_ = model::parse_lsn(probed->at(0).at(0).value_or(""));
   next_id_ = 0;  // or the probe would count once more
   co_return QueryResult<void>();

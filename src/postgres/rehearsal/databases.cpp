@@ -91,7 +91,7 @@ DatabaseNeeds read_needs(const std::string& database, const Rows& rows, const Da
 // Notes why a database could not be entered. What an earlier visit found stays.
 void note_vain_visit(const Site& site, const std::string& database, const QueryError& error, DatabaseNeeds& needs) {
   // A locale of the C library that is missing has no code of its own. Each translation names the function.
-  const bool lacks_locale = error.sqlstate == "22023" || error.what.find("setlocale") != std::string::npos;
+  const bool lacks_locale = error.sqlstate == "22023" || error.what.contains("setlocale");
   const bool is_kept_out = error.sqlstate.starts_with("28"), was_dropped = error.sqlstate == "3D000";
   const std::string says = fmt::format("cannot look into the database {}: {}", database, causes_in(error.what));
   if (lacks_locale) needs.closed_by = causes_in(error.what);
@@ -109,7 +109,7 @@ asio::awaitable<QueryResult<Rows>> ask_for_needs(Site& site, Connection& open, s
   Conninfo conninfo = rehearsal_conninfo(site);
   conninfo["dbname"] = std::move(database);
   const auto connection = co_await Connection::open(std::move(conninfo), deadline);
-  if (!connection) co_return tl::unexpected(connection.error());
+  if (!connection) co_return std::unexpected(connection.error());
   co_return co_await query_past_conflicts(**connection, std::move(sql), deadline);
 }
 
@@ -169,13 +169,13 @@ asio::awaitable<QueryResult<void>> visit_databases(Site& site, Connection& conne
   const Deadline enough = deadline_in(model::Milliseconds(4'000));
   std::string sql = "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2";  // -2: half dropped
   const auto names = co_await query_past_conflicts(connection, std::move(sql), enough);
-  if (!names) co_return tl::unexpected(names.error());
+  if (!names) co_return std::unexpected(names.error());
   databases = with_what_is_known(*names, databases);
   const std::vector<std::string> due = databases_in_turn(databases, site.board.now().access_stamp);
   for (const std::string& name : due) {
     if (has_passed(enough)) break;
     const auto rows = co_await ask_for_needs(site, connection, name);
-    if (!rows && !connection.usable()) co_return tl::unexpected(rows.error());
+    if (!rows && !connection.usable()) co_return std::unexpected(rows.error());
     DatabaseNeeds& needs = databases[name];
     if (rows)
       needs = read_needs(name, *rows, needs);

@@ -48,7 +48,7 @@ std::map<std::string, std::string> needed_libraries(const FileSettings& files, c
       std::string library(trim(entry));
       std::erase(library, '"');
       if (library.empty()) continue;
-      if (name.starts_with("local_") && library.find('/') == std::string::npos) library.insert(0, "$libdir/plugins/");
+      if (name.starts_with("local_") && !library.contains('/')) library.insert(0, "$libdir/plugins/");
       needed.emplace(library, name);
     }
   }
@@ -112,7 +112,7 @@ asio::awaitable<QueryResult<void>> look_for_libraries(Connection& connection, co
                                                       const Databases& databases, Probed& probed) {
   const auto rows = co_await query_past_conflicts(connection, libraries_query(connection, files, databases),
                                                   deadline_in(kRehearsalPatience));
-  if (!rows) co_return tl::unexpected(rows.error());
+  if (!rows) co_return std::unexpected(rows.error());
   note_libraries(*rows, probed);
   note_nameless_libraries(files, probed);
   co_return QueryResult<void>();
@@ -171,17 +171,17 @@ ProbeFindings judge_read_only(const Rows& databases, const FileSettings& files) 
 // The key is the "Mock authentication nonce": initdb draws it, every copy has it, and no client can read it.
 Inventoried learn_fingerprint_key(Site& site, InventoryMemory& memory) {
   const auto outcome = co_await run_controldata(site);
-  if (!outcome) co_return tl::unexpected(QueryError{.what = outcome.error()});
+  if (!outcome) co_return std::unexpected(QueryError{.what = outcome.error()});
   memory.fingerprint_key = control_fields(outcome->output)["Mock authentication nonce"];
   if (memory.fingerprint_key.empty())
-    co_return tl::unexpected(QueryError{.what = "pg_controldata gave no answer that can be read"});
+    co_return std::unexpected(QueryError{.what = "pg_controldata gave no answer that can be read"});
   co_return QueryResult<void>();
 }
 
 Inventoried look_at_settings(Site& site, Connection& connection, InventoryMemory& memory, FileSettings& files,
                              Probed& probed) {
   const auto lines = co_await query_past_conflicts(connection, kLinesOfFiles, deadline_in(kRehearsalPatience));
-  if (!lines) co_return tl::unexpected(lines.error());
+  if (!lines) co_return std::unexpected(lines.error());
   files = read_file_settings(*lines);
   const auto read_only = files.find("default_transaction_read_only");
   const bool is_on = read_only != files.end() && model::parse_server_boolean(read_only->second.value) == true;
@@ -189,7 +189,7 @@ Inventoried look_at_settings(Site& site, Connection& connection, InventoryMemory
                 {{model::TroubleKind::kReadOnly, is_on ? "its default_transaction_read_only is on" : ""}});
   if (site.board.now().is_primary) {
     const auto defaults = co_await query_past_conflicts(connection, kReadOnlyDefaults, deadline_in(kRehearsalPatience));
-    if (!defaults) co_return tl::unexpected(defaults.error());
+    if (!defaults) co_return std::unexpected(defaults.error());
     probed.findings["primary_read_only"] = judge_read_only(*defaults, files);
   }
   if (memory.fingerprint_key.empty() && (needs_fingerprints(files) || !site.settings->restapi.username.empty())) {

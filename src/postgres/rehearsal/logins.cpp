@@ -19,7 +19,7 @@ constexpr const char* kWhatRewindRuns =
     "true)";
 
 bool is_refused_by_pg_hba(const QueryError& error) {
-  return error.sqlstate == kNotAuthorized && error.what.find("pg_hba.conf") != std::string::npos;
+  return error.sqlstate == kNotAuthorized && error.what.contains("pg_hba.conf");
 }
 
 model::NextStep step_to_mend(const FailedLogin& login) {
@@ -29,7 +29,7 @@ model::NextStep step_to_mend(const FailedLogin& login) {
         "{matriarch} edit-config {cluster}",
         fmt::format("or the nodes' files and reload: postgresql.pg_hba needs a line for {}", login.user));
   }
-  if (error.what.find("no password supplied") != std::string::npos) {
+  if (error.what.contains("no password supplied")) {
     return {
         fmt::format("give {} a password in the database and in postgresql.authentication.{} of each node, then reload",
                     login.user, login.section)};
@@ -63,7 +63,7 @@ asio::awaitable<QueryResult<Rows>> log_in_and_run(Conninfo conninfo, std::string
   conninfo["application_name"] = kRehearsalApplication;  // no commit waits for this name
   const Deadline deadline = deadline_in(kRehearsalPatience);
   const auto connection = co_await Connection::open(std::move(conninfo), deadline);
-  if (!connection) co_return tl::unexpected(connection.error());
+  if (!connection) co_return std::unexpected(connection.error());
   co_return co_await query_past_conflicts(**connection, std::move(statement), deadline);
 }
 
@@ -100,8 +100,8 @@ ProbeFinding finding_of(const FailedLogin& login) {
   const std::string cause = causes_in(login.error.what);
   // The same SQLSTATE also stands for the limit of WAL senders, and for that of a role or database, whose name the
   // message then quotes. Those are faults.
-  const bool is_full = login.error.sqlstate == kTooManyConnections && cause.find('"') == std::string::npos &&
-                       cause.find("max_wal_senders") == std::string::npos;
+  const bool is_full =
+      login.error.sqlstate == kTooManyConnections && !cause.contains('"') && !cause.contains("max_wal_senders");
   if (is_full)
     return {.says = fmt::format("found no free connection at {}", login.where), .kind = ProbeFinding::Kind::kExcused};
   return {.says = fmt::format("cannot {} as {} at {}: {}", login.error.connection_lost ? "log in" : "work", login.user,

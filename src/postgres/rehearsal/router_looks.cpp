@@ -162,8 +162,8 @@ asio::awaitable<model::Result<std::string>> ask_port(model::HostPort address, st
   std::string answer(16 << 10, '\0');
   std::size_t size = 0;
   if (!failed) size = co_await socket->async_read_some(asio::buffer(answer), token);
-  if (failed == asio::error::operation_aborted) co_return tl::unexpected(std::string("no answer"));
-  if (!is_connected) co_return tl::unexpected(failed.message());
+  if (failed == asio::error::operation_aborted) co_return std::unexpected(std::string("no answer"));
+  if (!is_connected) co_return std::unexpected(failed.message());
   co_return answer.substr(0, size);
 }
 
@@ -258,7 +258,7 @@ asio::awaitable<RouterLook> look_at_proxy(std::string primary, model::Router rou
   look.ports = {*writing, *reading};
   const boost::json::array& servers = writing->at("leads_to").get_array();
   if (reading->at("leads_to").get_array().empty()) look.ports.back().at("leads_to") = servers;
-  if (!servers.empty() && std::ranges::count(servers, boost::json::value(primary)) == 0) {
+  if (!servers.empty() && !std::ranges::contains(servers, boost::json::value(primary))) {
     look.probed.fail("router_astray", fmt::format("is the primary, but {} leads to {}", router.title(),
                                                   std::string_view(servers.front().get_string())));
   }

@@ -88,7 +88,7 @@ void judge_access(const ServerAccess& server, const model::Router& router, const
 std::vector<model::Router> routers_to_ask(const model::Settings& settings, Probed& probed) {
   std::vector<model::Router> routers;
   for (model::Router& router : model::routers_in(settings.dynamic.document)) {
-    if (router.is_pooler() && std::ranges::count(settings.pgbouncer.hosts, router.address) == 0) {
+    if (router.is_pooler() && !std::ranges::contains(settings.pgbouncer.hosts, router.address)) {
       probed.fail("router_astray",
                   fmt::format("lacks {} in matriarch.pgbouncer, and can neither ask nor pause it", router.name),
                   {"on the router's host, once more: {matriarch} route " + router.route_words()});

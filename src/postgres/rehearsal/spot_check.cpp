@@ -140,7 +140,7 @@ bool look_at_tls(const TlsInUse& tls, const std::filesystem::path& data, Probed&
   if (tls.certificate.empty()) return false;
   const auto stat_of = [&](const std::string& name) -> std::optional<struct stat> {
     const std::string path = data / name;
-    struct stat file {};
+    struct stat file{};
     if (::stat(path.c_str(), &file) == 0 && ::access(path.c_str(), R_OK) == 0) return file;
     unusable.push_back({.says = fmt::format("has a server that would not start again: it cannot read {}", path)});
     return std::nullopt;
@@ -163,7 +163,7 @@ bool look_at_tls(const TlsInUse& tls, const std::filesystem::path& data, Probed&
 asio::awaitable<QueryResult<SpotCheck>> spot_check_server(Site& site, const model::Cluster& cluster,
                                                           std::chrono::seconds in_role_for) {
   const auto rows = co_await site.session.query(spot_check_query(site), site.tool_deadline());
-  if (!rows) co_return tl::unexpected(rows.error());
+  if (!rows) co_return std::unexpected(rows.error());
   co_return read_spot_check(rows->at(0), site, cluster, in_role_for);
 }
 

@@ -278,7 +278,7 @@ asio::awaitable<Outcome> clone_from(std::shared_ptr<Site> site, const ports::Sou
 asio::awaitable<Outcome> take_over_copy(Site& site) {
   auto arrange = [paths = site.paths()]() -> FileResult {
     for (const char* name : {"promote", kCopyOwed}) {
-      if (auto removed = system::remove_tree(paths.data_directory + "/" + name); !removed) return tl::unexpected(removed.error().message());
+      if (auto removed = system::remove_tree(paths.data_directory + "/" + name); !removed) return std::unexpected(removed.error().message());
     }
     // What a backup tool asks for is no restore of the operator's: the start makes a standby of it.
     if (auto removed = remove_signal_files(paths.data_directory); !removed) return removed;

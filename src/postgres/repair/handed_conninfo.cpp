@@ -34,7 +34,7 @@ asio::awaitable<model::Result<HandedConninfo>> hand_over(Site& site, Conninfo co
     if (!content) continue;
     auto make = [text = *content] { return TemporaryFile::create(text); };
     const auto made = co_await on_file_thread(site.files, std::move(make));
-    if (!made) co_return tl::unexpected(made.error());
+    if (!made) co_return std::unexpected(made.error());
     handed.environment.push_back(variable + (*made)->path());
     handed.files.push_back(*made);
   }

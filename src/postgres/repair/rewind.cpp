@@ -58,7 +58,7 @@ using HasBegun = std::shared_ptr<bool>;
 asio::awaitable<model::Result<CommandResult, std::string>> run_rewind(Site& site, const ports::Source& source, Conninfo conninfo, std::string target,
                                                                      const std::vector<std::string>& restore, HasBegun has_begun) {
   const auto handed = co_await hand_to_tool(site, std::move(conninfo));
-  if (!handed) co_return tl::unexpected(handed.error());
+  if (!handed) co_return std::unexpected(handed.error());
   Command request{.argv = {site.program("pg_rewind"), "--progress", "-D", std::move(target), "--source-server", handed->text}};
   request.argv.insert(request.argv.end(), restore.begin(), restore.end());
   const model::Options& wanted = site.postgresql().rewind_options;
@@ -71,7 +71,7 @@ asio::awaitable<model::Result<CommandResult, std::string>> run_rewind(Site& site
   request.environment = {"LANG=C", "LC_ALL=C"};
   request.environment.insert(request.environment.end(), handed->environment.begin(), handed->environment.end());
   auto outcome = co_await run_transfer(site, Transfer::kRewind, source, std::move(request));
-  if (!outcome) co_return tl::unexpected(fmt::format("could not run {}: {}", site.program("pg_rewind"), outcome.error()));
+  if (!outcome) co_return std::unexpected(fmt::format("could not run {}: {}", site.program("pg_rewind"), outcome.error()));
   co_return outcome;
 }
 
@@ -79,13 +79,13 @@ asio::awaitable<model::Result<CommandResult, std::string>> run_rewind(Site& site
 asio::awaitable<model::Result<CommandResult, std::string>> rewind_in_workplace(Site& site, const ports::Source& source, Conninfo conninfo,
                                                                               const std::vector<std::string>& restore, HasBegun has_begun) {
   const auto tablespaces = co_await compare_tablespaces(site, source);
-  if (!tablespaces) co_return tl::unexpected(fmt::format("Can not use {} for rewind: {}", source.name, tablespaces.error()));
+  if (!tablespaces) co_return std::unexpected(fmt::format("Can not use {} for rewind: {}", source.name, tablespaces.error()));
   model::Result<CommandResult, std::string> outcome;
   std::exception_ptr cancelled;
   try {
     auto prepare = [paths = site.paths(), of_source = *tablespaces] { return prepare_rewind(paths.data_directory, of_source, paths.conf()); };
     const auto target = co_await on_file_thread(site.files, std::move(prepare));
-    if (!target) co_return tl::unexpected("the files of the site cannot be kept from pg_rewind: " + target.error());
+    if (!target) co_return std::unexpected("the files of the site cannot be kept from pg_rewind: " + target.error());
     outcome = co_await run_rewind(site, source, std::move(conninfo), *target, restore, has_begun);
   } catch (const boost::system::system_error&) {
     cancelled = std::current_exception();
@@ -95,7 +95,7 @@ asio::awaitable<model::Result<CommandResult, std::string>> rewind_in_workplace(S
   const auto left = co_await on_file_thread(site.files, std::move(leave));
   co_await asio::this_coro::throw_if_cancelled(true);
   if (cancelled) std::rethrow_exception(cancelled);
-  if (!left) co_return tl::unexpected("the files cannot be moved back from pg_rewind's directory: " + left.error());
+  if (!left) co_return std::unexpected("the files cannot be moved back from pg_rewind's directory: " + left.error());
   co_return outcome;
 }
 
@@ -120,7 +120,7 @@ asio::awaitable<model::Result<CommandResult, std::string>> rewind_with_archive(S
 asio::awaitable<model::Result<CommandResult, std::string>> rewind_under_mark(Site& site, const ports::Source& source, Conninfo conninfo, HasBegun has_begun) {
   auto mark = [path = site.data_directory()] { return mark_rewinding(path); };
   const auto marked = co_await on_file_thread(site.files, std::move(mark));
-  if (!marked) co_return tl::unexpected("a rewind that is interrupted could not be known: " + marked.error());
+  if (!marked) co_return std::unexpected("a rewind that is interrupted could not be known: " + marked.error());
   model::Result<CommandResult, std::string> outcome;
   std::exception_ptr cancelled;
   try {
@@ -149,7 +149,7 @@ asio::awaitable<boost::json::object> keep_own_wal(Site& site, const Remote& lead
     const auto fork = fork_of(own, read_history_file(path, own).lines, leader.timeline, leader.history);
     KeptWal kept;
     const auto done = attempt([&] { if (fork) kept = keep_wal(path, *fork, std::max(control.checkpoint_lsn, control.min_recovery_lsn)); });
-    if (!done) return tl::unexpected(done.error());
+    if (!done) return std::unexpected(done.error());
     if (kept.files == 0) return boost::json::object();
     return boost::json::object{{"directory", kept.directory.string()}, {"from", model::format_lsn(fork->lsn)},
                                {"files", fmt::format("{} of {}", kept.files, kept.files + kept.left_out)}};

@@ -21,9 +21,9 @@ constexpr SourceLogin kReplicationAtPrimary{
 asio::awaitable<model::Result<std::string>> ask_for_value(Site& site, const ports::Source& source, SourceLogin login,
                                                           std::string sql, Deadline deadline) {
   const auto connection = co_await connect_to_source(site, source, login, deadline);
-  if (!connection) co_return tl::unexpected(connection.error().what);
+  if (!connection) co_return std::unexpected(connection.error().what);
   const auto rows = co_await (*connection)->query(std::move(sql), deadline);
-  if (!rows || rows->size() != 1) co_return tl::unexpected(rows ? std::string("no answer") : rows.error().what);
+  if (!rows || rows->size() != 1) co_return std::unexpected(rows ? std::string("no answer") : rows.error().what);
   co_return rows->front().front().value_or("");
 }
 
@@ -37,7 +37,7 @@ asio::awaitable<std::optional<std::string>> history_file_at(Connection& leader, 
 // Number, location, and whether its files are there, as far as the source and its agent know.
 asio::awaitable<QueryResult<Rows>> ask_for_tablespaces(Site& site, const ports::Source& source) {
   const auto connection = co_await connect_to_source(site, source, kRewindUser, site.tool_deadline());
-  if (!connection) co_return tl::unexpected(connection.error());
+  if (!connection) co_return std::unexpected(connection.error());
   std::string sql = R"(SELECT oid, pg_tablespace_location(oid),
   EXISTS (SELECT FROM pg_ls_dir('pg_tblspc/' || oid, true, false) name WHERE name LIKE 'PG\_%') AND coalesce(
     encode(pg_read_binary_file('pgsql_tmp.matriarch.tablespaces', 0, 1000000, true), 'escape') !~ ('\m' || oid || ' incomplete'), true)
@@ -72,7 +72,7 @@ asio::awaitable<QueryResult<std::unique_ptr<Connection>>> connect_to_source(Site
   auto conninfo = source_conninfo(*site.settings, source, user);
   if (!conninfo) {
     const std::string url = replicates ? "its connection URL" : fmt::format("the connection URL of {}", source.name);
-    co_return tl::unexpected(QueryError{.what = fmt::format("{} cannot be read: {}", url, source.conn_url)});
+    co_return std::unexpected(QueryError{.what = fmt::format("{} cannot be read: {}", url, source.conn_url)});
   }
   if (replicates) {
     (*conninfo)["replication"] = "1";
@@ -87,15 +87,15 @@ asio::awaitable<QueryResult<std::unique_ptr<Connection>>> connect_to_source(Site
 asio::awaitable<model::Result<void>> check_not_in_recovery(Site& site, const ports::Source& leader, Deadline deadline) {
   const auto recovers =
       co_await ask_for_value(site, leader, kRewindUserAtPrimary, "SELECT pg_catalog.pg_is_in_recovery()", deadline);
-  if (!recovers) co_return tl::unexpected(recovers.error());
+  if (!recovers) co_return std::unexpected(recovers.error());
   if (*recovers != "f")
-    co_return tl::unexpected(std::string("Leader is still in_recovery and therefore can't be used for rewind"));
+    co_return std::unexpected(std::string("Leader is still in_recovery and therefore can't be used for rewind"));
   co_return model::Result<void>();
 }
 
 asio::awaitable<model::Result<bool>> has_data_checksums(Site& site, const ports::Source& leader, Deadline deadline) {
   const auto checksums = co_await ask_for_value(site, leader, kReplicationAtPrimary, "SHOW data_checksums", deadline);
-  if (!checksums) co_return tl::unexpected(checksums.error());
+  if (!checksums) co_return std::unexpected(checksums.error());
   co_return *checksums != "off";
 }
 
@@ -106,14 +106,14 @@ asio::awaitable<model::Result<Tablespaces>> compare_tablespaces(Site& site, cons
   };
   auto here = co_await on_file_thread(site.files, std::move(look));
   if (!rows && std::ranges::any_of(here, [](const auto& one) { return one.second.has_tables; })) {
-    co_return tl::unexpected(fmt::format(
+    co_return std::unexpected(fmt::format(
         "it does not tell whether it has the tablespaces that would be deleted here: {}", rows.error().what));
   }
   Tablespaces tablespaces;
   for (const Row& row : rows.value_or(Rows())) {
     const std::string link = row.at(0).value_or(""), location = row.at(1).value_or("");
     if (row.at(2) != "t" && here[link].has_tables) {
-      co_return tl::unexpected(
+      co_return std::unexpected(
           fmt::format("it lacks the tablespace pg_tblspc/{}, whose files would be deleted here", link));
     }
     if (location.starts_with('/')) tablespaces[link] = location;
@@ -125,7 +125,7 @@ asio::awaitable<model::Result<Tablespaces>> compare_tablespaces(Site& site, cons
 asio::awaitable<model::Result<bool>> is_in_recovery(Site& site, const ports::Source& source, Deadline deadline) {
   const SourceLogin login{.user = SourceLogin::User::kReplication, .statement_timeout = std::chrono::seconds(0)};
   const auto read_only = co_await ask_for_value(site, source, login, "SHOW transaction_read_only", deadline);
-  if (!read_only) co_return tl::unexpected(read_only.error());
+  if (!read_only) co_return std::unexpected(read_only.error());
   co_return *read_only == "on";
 }
 
@@ -135,28 +135,28 @@ asio::awaitable<model::Result<void>> checkpoint_at(Site& site, const ports::Sour
                           .connect_timeout = std::chrono::seconds(3),
                           .statement_timeout = std::chrono::seconds(0)};
   const auto connection = co_await connect_to_source(site, source, login, deadline);
-  if (!connection) co_return tl::unexpected(connection.error().what);
+  if (!connection) co_return std::unexpected(connection.error().what);
   const auto done = co_await (*connection)->query("CHECKPOINT", deadline_in(kCheckpointLimit));
-  if (!done) co_return tl::unexpected(done.error().what);
+  if (!done) co_return std::unexpected(done.error().what);
   co_return model::Result<void>();
 }
 
 asio::awaitable<model::Result<Remote>> ask_leader(Site& site, const ports::Source& leader, model::Timeline local,
                                                   Deadline deadline) {
   const auto connection = co_await connect_to_source(site, leader, kReplicationAtPrimary, deadline);
-  if (!connection) co_return tl::unexpected(connection.error().what);
+  if (!connection) co_return std::unexpected(connection.error().what);
   const auto identity = co_await (*connection)->query("IDENTIFY_SYSTEM", deadline);
   if (!identity || identity->empty() || identity->front().size() < 2)
-    co_return tl::unexpected(identity ? std::string("no answer") : identity.error().what);
+    co_return std::unexpected(identity ? std::string("no answer") : identity.error().what);
   // Its timelines would look diverged, and the data here would be given up for one that it cannot follow.
   const auto& own = site.board.now().system_id;
   if (own && identity->front()[0] != own->text)
-    co_return tl::unexpected(std::string("it is another database system, as after a major upgrade"));
+    co_return std::unexpected(std::string("it is another database system, as after a major upgrade"));
   Remote remote{.timeline = {to_number<std::uint32_t>(identity->front()[1].value_or("")).value_or(0)}};
-  if (!remote.timeline.known()) co_return tl::unexpected(std::string("the leader does not tell its timeline"));
+  if (!remote.timeline.known()) co_return std::unexpected(std::string("the leader does not tell its timeline"));
   if (remote.timeline < local || remote.timeline.value < 2) co_return remote;
   const auto history = co_await history_file_at(**connection, remote.timeline, deadline);
-  if (!history) co_return tl::unexpected(std::string("the leader does not tell the history of its timeline"));
+  if (!history) co_return std::unexpected(std::string("the leader does not tell the history of its timeline"));
   remote.history = parse_history_file(*history);
   remote.has_history = true;
   co_return remote;

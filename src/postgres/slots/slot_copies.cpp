@@ -67,7 +67,7 @@ asio::awaitable<QueryResult<std::vector<WalFile>>> list_older(Connection& leader
       "false) AS name WHERE name ~ '^[0-9A-F]{24}$' AND substr(name, 9) < $1 ORDER BY name";
   std::vector<std::string> parameters{std::move(before)};
   const auto rows = co_await leader.query(std::move(sql), std::move(parameters), deadline_in(kChunkTakes));
-  if (!rows) co_return tl::unexpected(rows.error());
+  if (!rows) co_return std::unexpected(rows.error());
   std::vector<WalFile> files;
   for (const auto& row : *rows) {
     WalFile file{.name = row[0].value_or(""), .size = to_number<std::uint64_t>(row[1].value_or("")).value_or(0)};
@@ -83,7 +83,7 @@ FileResult append_from_hex(const std::string& path, const std::string& hex) {
   std::ofstream file(path, std::ios::binary | std::ios::app);
   file.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
   file.close();
-  if (!file) return tl::unexpected("could not write " + path);
+  if (!file) return std::unexpected("could not write " + path);
   return {};
 }
 
@@ -108,7 +108,7 @@ asio::awaitable<Outcome> fetch_wal_file(Site& site, Connection& leader, WalFile 
 }
 
 FileResult discard_older_wal(const std::string& data_directory) {
-  return system::remove_tree(waiting_room(data_directory)).map_error(&system::SystemError::message);
+  return system::remove_tree(waiting_room(data_directory)).transform_error(&system::SystemError::message);
 }
 
 FileResult make_waiting_room(const std::string& data_directory, std::uint64_t size) {
@@ -116,11 +116,11 @@ FileResult make_waiting_room(const std::string& data_directory, std::uint64_t si
   if (auto discarded = discard_older_wal(data_directory); !discarded) return discarded;
   const auto free = system::free_space(data_directory + "/pg_wal");
   if (free && *free / 2 < size) {
-    return tl::unexpected(fmt::format("their WAL takes {} MB, more than half of what is free here", size >> 20));
+    return std::unexpected(fmt::format("their WAL takes {} MB, more than half of what is free here", size >> 20));
   }
   std::error_code failed;
   fs::create_directory(room, data_directory, failed);  // with the access rights of the data
-  if (failed) return tl::unexpected(fmt::format("could not create {}: {}", room, failed.message()));
+  if (failed) return std::unexpected(fmt::format("could not create {}: {}", room, failed.message()));
   return {};
 }
 
@@ -162,11 +162,11 @@ FileResult put_older_wal_in_place(const std::string& data_directory) {
     const std::string target = fmt::format("{}/pg_wal/{}", data_directory, entry.path().filename().string());
     if (system::exists(target)) continue;
     fs::rename(entry.path(), target, failed);
-    if (failed) return tl::unexpected(fmt::format("could not rename {}: {}", entry.path().string(), failed.message()));
+    if (failed) return std::unexpected(fmt::format("could not rename {}: {}", entry.path().string(), failed.message()));
   }
-  if (failed) return tl::unexpected(fmt::format("could not read {}: {}", room, failed.message()));
+  if (failed) return std::unexpected(fmt::format("could not read {}: {}", room, failed.message()));
   if (auto discarded = discard_older_wal(data_directory); !discarded) return discarded;
-  return system::sync_path(data_directory + "/pg_wal").map_error(&system::SystemError::message);
+  return system::sync_path(data_directory + "/pg_wal").transform_error(&system::SystemError::message);
 }
 
 // ---- slot files -----------------------------------------------------------------------------------------------------
@@ -187,7 +187,7 @@ asio::awaitable<SlotFiles> fetch_slot_files(Connection& leader, std::string cond
   // The copy of an invalidated slot would be dropped, and made again.
   if (leader.server_version() >= 130000) condition += " AND wal_status <> 'lost'";
   const auto rows = co_await leader.query(kSlotFiles + condition, std::move(parameters), deadline);
-  if (!rows) co_return tl::unexpected(rows.error().what);
+  if (!rows) co_return std::unexpected(rows.error().what);
   std::vector<SlotFile> files;
   for (const auto& row : *rows) {
     const auto position = [&](std::size_t column) {
@@ -253,27 +253,27 @@ FileResult write_slot(const std::string& data_directory, const SlotFile& file) {
                     temporary = target + ".tmp";
   const bool is_there = ::access(target.c_str(), F_OK) == 0;
   if (is_there && !file.replaces) return {};  // made meanwhile
-  if (auto removed = system::remove_tree(temporary); !removed) return tl::unexpected(removed.error().message());
+  if (auto removed = system::remove_tree(temporary); !removed) return std::unexpected(removed.error().message());
   const mode_t mode = file_mode_in(data_directory);
   if (!file.snapshot.empty()) {
     const std::string snapshot = data_directory + "/pg_logical/snapshots/" + file.snapshot_name;
     if (auto written = system::write_atomically(snapshot, file.snapshot, mode); !written)
-      return tl::unexpected(written.error().message());
+      return std::unexpected(written.error().message());
   }
   if (is_there)
-    return system::write_atomically(target + "/state", file.state, mode).map_error(&system::SystemError::message);
+    return system::write_atomically(target + "/state", file.state, mode).transform_error(&system::SystemError::message);
   if (::mkdir(temporary.c_str(), mode == 0640 ? 0750 : 0700) != 0)
-    return tl::unexpected("could not create " + temporary);
+    return std::unexpected("could not create " + temporary);
   if (auto written = system::write_atomically(temporary + "/state", file.state, mode); !written)
-    return tl::unexpected(written.error().message());
-  return system::rename_durably(temporary, target).map_error(&system::SystemError::message);
+    return std::unexpected(written.error().message());
+  return system::rename_durably(temporary, target).transform_error(&system::SystemError::message);
 }
 
 FileResult write_slots(const std::string& data_directory, const std::vector<SlotFile>& files) {
   for (const auto& file : files) {
     if (auto written = write_slot(data_directory, file); !written) return written;
   }
-  return system::sync_path(data_directory + "/pg_replslot").map_error(&system::SystemError::message);
+  return system::sync_path(data_directory + "/pg_replslot").transform_error(&system::SystemError::message);
 }
 
 model::Lsn first_needed(const std::vector<SlotFile>& files) {
@@ -352,7 +352,7 @@ asio::awaitable<Outcome> copy_member_slots(Site& site, ports::Source source, std
 
 asio::awaitable<MemberSlots> read_member_slots(Site& site, ports::Source source) {
   const auto connection = co_await connect_to_source(site, source, kToCopySlots, site.tool_deadline());
-  if (!connection) co_return tl::unexpected(connection.error().what);
+  if (!connection) co_return std::unexpected(connection.error().what);
   co_return co_await fetch_physical(site, **connection, std::numeric_limits<std::int64_t>::max());
 }
 

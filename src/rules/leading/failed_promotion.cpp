@@ -178,7 +178,7 @@ Names stand_ins(const Situation& s) {
   Names names = others_that_may_lead(s);
   std::erase_if(names, [&](const model::MemberName& name) {
     const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
-    return answer == nullptr || !answer->reachable || name.text.find(',') != std::string::npos || abstains(s, name) ||
+    return answer == nullptr || !answer->reachable || name.text.contains(',') || abstains(s, name) ||
            !can_stand_in_for(holder, succession::candidate_of(name, *answer, cluster(s)), all);
   });
   return names;

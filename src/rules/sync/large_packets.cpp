@@ -73,10 +73,12 @@ Plan send_probes(const Situation& s) {
 bool large_packets_may_be_lost(const Situation& s) {
   const model::Instant hang = s.seen.postgres.commits_hang_since;
   return hang != model::Instant{} && s.seen.now < hang + kLongestDoubt &&
-         holds_of_all(s, [&](const model::MemberName& name) {
-           const model::FullSizeProbe last = last_probe(s, name);
-           return sender_to(s, name)->flush < s.seen.postgres.lsn && (last.sent_at < hang || last.lost > 0);
-         });
+         holds_of_all(
+             s,
+             [&](const model::MemberName& name) {
+               const model::FullSizeProbe last = last_probe(s, name);
+               return sender_to(s, name)->flush < s.seen.postgres.lsn && (last.sent_at < hang || last.lost > 0);
+             });
 }
 
 bool large_packets_are_lost(const Situation& s) {

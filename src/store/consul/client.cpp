@@ -77,11 +77,11 @@ AsyncResult<Answer> Client::ask(Call call, Milliseconds timeout) {
   const bool is_read = call.method == "GET";
   const auto response = co_await http_->request(std::move(request), timeout);
   if (!response && response.error().failure == net::NetFailure::kTls) complaints_.say(response.error().what);
-  if (!response) co_return tl::unexpected(error_of(response.error(), is_read));
+  if (!response) co_return std::unexpected(error_of(response.error(), is_read));
   if (net::find_header(response->headers, "X-Consul-Results-Filtered-By-ACLs") == "true") {
     const StoreError filtered{StoreFailure::kRejected, "the token may not read all keys of the cluster"};
     tell(filtered);
-    co_return tl::unexpected(filtered);
+    co_return std::unexpected(filtered);
   }
   if (response->status < 300 || response->status == 404 || response->status == 409) {
     co_return Answer{.status = response->status, .body = response->body, .index = index_in(*response)};
@@ -91,7 +91,7 @@ AsyncResult<Answer> Client::ask(Call call, Milliseconds timeout) {
     error.what += fmt::format("; consul.token must be set and may need {}", right_for(call.path));
   if (is_read && error.failure == StoreFailure::kUnknown) error.failure = StoreFailure::kUnreachable;
   tell(error);
-  co_return tl::unexpected(error);
+  co_return std::unexpected(error);
 }
 
 // Only a refusal is logged, since it needs the operator. Other failures pass by themselves.
@@ -111,7 +111,7 @@ AsyncResult<Answer> Client::call(Call call, Deadline deadline) {
     const StoreFailure failure = answer.error().failure;
     const bool may_pass = failure == StoreFailure::kUnknown || failure == StoreFailure::kUnreachable;
     const auto rest = attempts.add(answer.error());
-    if (!may_pass || !http_ || time_left(deadline) <= rest) co_return tl::unexpected(attempts.error());
+    if (!may_pass || !http_ || time_left(deadline) <= rest) co_return std::unexpected(attempts.error());
     asio::steady_timer timer(executor_, rest);
     co_await timer.async_wait(asio::use_awaitable);
   }
@@ -120,7 +120,7 @@ AsyncResult<Answer> Client::call(Call call, Deadline deadline) {
 AsyncResult<Committed> Client::transaction(boost::json::array operations, Deadline deadline) {
   Call call{.method = "PUT", .path = "txn", .body = model::write_json(operations)};
   const auto answer = co_await this->call(std::move(call), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   auto result = committed(answer->body);
   if (!result) tell(result.error());
   if (result) result->was_repeated = answer->was_repeated;
@@ -129,7 +129,7 @@ AsyncResult<Committed> Client::transaction(boost::json::array operations, Deadli
 
 // 404 means that there are no keys. Consul always sends an index, so an answer without one comes from something else.
 StoreResult<Client::Keys> Client::keys_of(const StoreResult<Answer>& answer) {
-  if (!answer) return tl::unexpected(answer.error());
+  if (!answer) return std::unexpected(answer.error());
   if (answer->index <= 0)
     return failed(StoreFailure::kUnreachable, "an answer without X-Consul-Index: is a proxy in between?");
   if (answer->status == 404) return Keys{.all = {}, .index = answer->index};

@@ -65,7 +65,7 @@ AsyncResult<SessionGrant> LeaseStore::open_session(Milliseconds ttl, Millisecond
     if (!shortest || *shortest <= session_.shortest) {
       if (may_end_early) client_->complain("no session; each of consul.checks must exist and pass: " + error.what);
       if (error.failure == StoreFailure::kUnknown) error.failure = StoreFailure::kUnreachable;
-      co_return tl::unexpected(error);
+      co_return std::unexpected(error);
     }
     session_.shortest = *shortest;
   }
@@ -74,7 +74,7 @@ AsyncResult<SessionGrant> LeaseStore::open_session(Milliseconds ttl, Millisecond
 AsyncResult<SessionGrant> LeaseStore::keep_alive(SessionToken session, Deadline deadline) {
   Call call{.method = "PUT", .path = "session/renew/" + sessions_->uuid_of(session)};
   const auto answer = co_await client_->call(std::move(call), deadline);
-  if (!answer) co_return tl::unexpected(while_renewing(answer.error()));
+  if (!answer) co_return std::unexpected(while_renewing(answer.error()));
   if (answer->status == 404) co_return failed(StoreFailure::kLost, "the session has run out");
   const auto ttl = ttl_of_session_in(answer->body);
   if (!ttl) co_return failed(StoreFailure::kUnreachable, "Consul does not tell the session's ttl");
@@ -86,7 +86,7 @@ AsyncResult<void> LeaseStore::recall(SessionToken session, Deadline deadline) {
   if (sessions_->knows(session)) co_return StoreResult<void>{};
   Call call{.path = path_of_key(leader_), .parameters = {"consistent"}};
   const auto answer = co_await client_->call(std::move(call), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   const std::string uuid = session_of_key_in(answer->body);
   if (number_of_session(uuid) == session.value) sessions_->remember(uuid);
   co_return StoreResult<void>{};
@@ -96,29 +96,29 @@ AsyncResult<SessionGrant> LeaseStore::renew(SessionToken session, MemberName me,
   using namespace asio::experimental::awaitable_operators;
   const Deadline deadline = Clock::now() + timeout;
   const auto recalled = co_await recall(session, deadline);
-  if (!recalled) co_return tl::unexpected(while_renewing(recalled.error()));
+  if (!recalled) co_return std::unexpected(while_renewing(recalled.error()));
   if (!holding) co_return co_await keep_alive(session, deadline);
   // Two requests at once: renewing the session does not tell who holds the leader key.
   auto keeping = keep_alive(session, deadline);
   auto confirming = confirm_leader(session, std::move(me), deadline);
   auto [kept, confirmed] = co_await (std::move(keeping) && std::move(confirming));
   // A definite "no" outweighs an answer that did not come.
-  if (!kept && kept.error().failure == StoreFailure::kLost) co_return tl::unexpected(kept.error());
-  if (!confirmed) co_return tl::unexpected(confirmed.error());
+  if (!kept && kept.error().failure == StoreFailure::kLost) co_return std::unexpected(kept.error());
+  if (!confirmed) co_return std::unexpected(confirmed.error());
   co_return kept;
 }
 
 AsyncResult<void> LeaseStore::confirm_leader(SessionToken session, MemberName me, Deadline deadline) {
   const auto read = co_await read_leader(deadline);
-  if (!read) co_return tl::unexpected(while_renewing(read.error()));
+  if (!read) co_return std::unexpected(while_renewing(read.error()));
   const auto& leader = *read;
   const std::string holder = leader ? leader->value : "";
-  if (holder.empty() || holder != me.text) co_return tl::unexpected(lost_to(holder));
+  if (holder.empty() || holder != me.text) co_return std::unexpected(lost_to(holder));
   if (leader->lease == session.value) co_return StoreResult<void>{};
   // Our name under another session: one of ours, from before a restart or a change of ttl.
   auto bound = co_await bind_own(session, std::move(me), leader->mod_revision, deadline);
   if (bound) co_return StoreResult<void>{};
-  co_return tl::unexpected(while_rebinding(bound.error()));
+  co_return std::unexpected(while_rebinding(bound.error()));
 }
 
 AsyncResult<void> LeaseStore::close_session(SessionToken session, Milliseconds timeout) {
@@ -127,7 +127,7 @@ AsyncResult<void> LeaseStore::close_session(SessionToken session, Milliseconds t
   if (!recalled) co_return recalled;
   Call call{.method = "PUT", .path = "session/destroy/" + sessions_->uuid_of(session)};
   const auto answer = co_await client_->call(std::move(call), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   sessions_->forget(session);
   co_return StoreResult<void>{};
 }
@@ -138,7 +138,7 @@ AsyncResult<std::optional<KeyValue>> LeaseStore::read_leader(Deadline deadline) 
   Call call{.path = path_of_key(leader_), .parameters = {"consistent"}};
   const auto answer = co_await client_->call(std::move(call), deadline);
   auto found = Client::keys_of(answer);
-  if (!found) co_return tl::unexpected(found.error());
+  if (!found) co_return std::unexpected(found.error());
   if (found->all.empty()) co_return std::nullopt;
   co_return std::move(found->all.front());
 }
@@ -149,8 +149,8 @@ AsyncResult<Revision> LeaseStore::acquire(SessionToken session, MemberName me, m
   const std::int64_t version = guards.replaces ? guards.replaces->revision.value : 0;
   if (!guards.only_if_ours) co_return co_await acquire_free(session, std::move(me), guards, version, deadline);
   const auto leader = co_await read_leader(deadline);
-  if (!leader) co_return tl::unexpected(leader.error());
-  if (!*leader || (*leader)->value != me.text) co_return tl::unexpected(another_leads(*leader));
+  if (!leader) co_return std::unexpected(leader.error());
+  if (!*leader || (*leader)->value != me.text) co_return std::unexpected(another_leads(*leader));
   co_return co_await bind_own(session, std::move(me), (*leader)->mod_revision, deadline);
 }
 
@@ -165,11 +165,11 @@ AsyncResult<Revision> LeaseStore::acquire_free(SessionToken session, MemberName 
   if (guards.replaces) operations.push_back(remove_key(leader_));  // ending its session could delay the lock
   operations.push_back(lock_key(leader_, me.text, sessions_->uuid_of(session)));
   const auto result = co_await client_->transaction(std::move(operations), deadline);
-  if (!result) co_return tl::unexpected(result.error());
+  if (!result) co_return std::unexpected(result.error());
   if (const auto* ours = result->find(leader_)) co_return Revision{ours->mod_revision};
 
   const auto read = co_await read_leader(deadline);
-  if (!read) co_return tl::unexpected(unknown_if(result->was_repeated, read.error()));
+  if (!read) co_return std::unexpected(unknown_if(result->was_repeated, read.error()));
   const auto& leader = *read;
   if (leader && leader->value == me.text) {
     if (leader->lease == session.value) co_return Revision{leader->mod_revision};
@@ -178,7 +178,7 @@ AsyncResult<Revision> LeaseStore::acquire_free(SessionToken session, MemberName 
   if (!guards.replaces && leader && leader->value.empty() && leader->mod_revision != emptied) {
     co_return co_await acquire_free(session, std::move(me), guards, leader->mod_revision, deadline);
   }
-  if (leader && !leader->value.empty()) co_return tl::unexpected(another_leads(leader));
+  if (leader && !leader->value.empty()) co_return std::unexpected(another_leads(leader));
   co_return failed(StoreFailure::kConflict, "/sync or /failover changed meanwhile: " + result->error);
 }
 
@@ -188,14 +188,14 @@ AsyncResult<Revision> LeaseStore::bind_own(SessionToken session, MemberName me, 
   json::array operations{check_version(leader_, seen), remove_key(leader_),
                          lock_key(leader_, me.text, sessions_->uuid_of(session))};
   const auto result = co_await client_->transaction(std::move(operations), deadline);
-  if (!result) co_return tl::unexpected(result.error());
+  if (!result) co_return std::unexpected(result.error());
   if (const auto* ours = result->find(leader_)) co_return Revision{ours->mod_revision};
   const auto leader = co_await read_leader(deadline);
-  if (!leader) co_return tl::unexpected(leader.error());
+  if (!leader) co_return std::unexpected(leader.error());
   const bool is_ours = *leader && (*leader)->value == me.text;
   if (is_ours && (*leader)->lease == session.value) co_return Revision{(*leader)->mod_revision};
   if (is_ours) co_return failed(StoreFailure::kConflict, "the leader key was written meanwhile");
-  co_return tl::unexpected(another_leads(*leader));
+  co_return std::unexpected(another_leads(*leader));
 }
 
 // Removes only the version that was read, so that a request which timed out and arrives late cannot release a lease
@@ -204,11 +204,11 @@ AsyncResult<void> LeaseStore::release(MemberName me, Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   while (true) {
     const auto leader = co_await read_leader(deadline);
-    if (!leader) co_return tl::unexpected(leader.error());
+    if (!leader) co_return std::unexpected(leader.error());
     if (!*leader || (*leader)->value != me.text) co_return StoreResult<void>{};
     json::array operations{check_version(leader_, (*leader)->mod_revision), remove_key(leader_)};
     const auto result = co_await client_->transaction(std::move(operations), deadline);
-    if (!result) co_return tl::unexpected(result.error());
+    if (!result) co_return std::unexpected(result.error());
     if (result->error.empty()) co_return StoreResult<void>{};
     if (Clock::now() >= deadline) co_return failed(StoreFailure::kConflict, result->error);
   }

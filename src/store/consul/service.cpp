@@ -119,7 +119,7 @@ boost::asio::awaitable<void> Service::catch_up() {
     const auto done = co_await client_->ask(std::move(call), kPatience);
     if (wanted_ != entry) continue;
     // Some versions answer the removal of what they do not have with status 500.
-    if (done || done.error().what.find("Unknown service") != std::string::npos) {
+    if (done || done.error().what.contains("Unknown service")) {
       registered_ = entry;
       break;
     }

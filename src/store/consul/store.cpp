@@ -30,7 +30,7 @@ RecordStore::Rehearsed Store::rehearse_write(Milliseconds timeout) {
   const std::string leader = key(layout::kLeader);
   boost::json::array operations{check_absent(leader), check_version(leader, 1), set_key(leader, "nobody")};
   const auto answer = co_await client_->transaction(std::move(operations), Clock::now() + timeout);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   co_return StoreResult<void>();
 }
 
@@ -38,7 +38,7 @@ AsyncResult<void> Store::delete_cluster(Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   Call call{.method = "DELETE", .path = path_of_key(prefix_), .parameters = {"recurse"}};
   const auto answer = co_await client_->call(std::move(call), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   const auto read_again = co_await watcher_->read(deadline);
   co_return after_deletion(read_again);
 }
@@ -75,7 +75,7 @@ AsyncResult<bool> Store::is_led_by(MemberName name, Deadline deadline) {
   auto leader = known(layout::kLeader);
   if (leader && leader->value == name.text) co_return true;
   const auto read = co_await watcher_->read(deadline);
-  if (!read) co_return tl::unexpected(read.error());
+  if (!read) co_return std::unexpected(read.error());
   leader = known(layout::kLeader);
   co_return leader && leader->value == name.text;
 }
@@ -112,13 +112,13 @@ RecordStore::Written Store::make(Change change, Milliseconds timeout) {
   for (int attempt = 0;; ++attempt) {
     if (change.led_by) {
       const auto leads = co_await is_led_by(*change.led_by, deadline);
-      if (!leads) co_return tl::unexpected(leads.error());
+      if (!leads) co_return std::unexpected(leads.error());
       if (!*leads) co_return co_await did_not(std::move(change), may_be_ours, deadline);
     }
     const auto assumed = assumptions(change);
     auto operations = operations_for(change);
     const auto result = co_await client_->transaction(std::move(operations), deadline);
-    if (!result) co_return tl::unexpected(result.error());
+    if (!result) co_return std::unexpected(result.error());
     may_be_ours = may_be_ours || result->was_repeated;
     if (result->error.empty() && !change.value) {
       const auto read = co_await watcher_->read(deadline);
@@ -150,7 +150,7 @@ Revision Store::took_effect(const Change& change, std::int64_t revision) {
 
 RecordStore::Written Store::did_not(Change change, bool may_be_ours, Deadline deadline) {
   const auto read = co_await watcher_->read(deadline);
-  if (!read) co_return tl::unexpected(unknown_if(may_be_ours, read.error()));
+  if (!read) co_return std::unexpected(unknown_if(may_be_ours, read.error()));
   const Found found{known(change.name), known(layout::kLeader), watcher_->view().complete_to()};
   co_return not_made(change, found, may_be_ours);
 }

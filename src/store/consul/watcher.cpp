@@ -76,7 +76,7 @@ AsyncResult<Client::Keys> Watcher::keys_of(StoreResult<Answer> answer, Deadline 
   if (!keys || !keys->all.empty()) co_return keys;
   Call call{.path = path_of_key(prefix_ + std::string(layout::kLeader))};
   const auto allowed = co_await client_->call(std::move(call), deadline);
-  if (!allowed) co_return tl::unexpected(allowed.error());
+  if (!allowed) co_return std::unexpected(allowed.error());
   co_return keys;
 }
 
@@ -100,7 +100,7 @@ AsyncResult<ClusterPtr> Watcher::read(Deadline deadline) {
   Call call{.path = path_of_key(prefix_), .parameters = {"recurse", "consistent"}};
   const auto answer = co_await client_->call(std::move(call), deadline);
   const auto keys = co_await keys_of(answer, deadline);
-  if (!keys) co_return tl::unexpected(keys.error());
+  if (!keys) co_return std::unexpected(keys.error());
   take(*keys, known);
   view_.tell();
   co_return view_.snapshot();

@@ -99,8 +99,8 @@ StoreResult<Committed> committed(std::string_view body) {
   if (!document) return failed(StoreFailure::kUnknown, "the answer to a transaction is no JSON");
   for (const auto& one : model::array_at(document, "Errors"))
     result.error += (result.error.empty() ? "" : "; ") + model::text_at(one, "What");
-  if (result.error.find("invalid session") != std::string::npos) return failed(StoreFailure::kLost, result.error);
-  if (result.error.find("Permission denied") != std::string::npos || result.error.find("ACL ") != std::string::npos) {
+  if (result.error.contains("invalid session")) return failed(StoreFailure::kLost, result.error);
+  if (result.error.contains("Permission denied") || result.error.contains("ACL ")) {
     return failed(StoreFailure::kRejected, result.error);
   }
   for (const auto& row : model::array_at(document, "Results")) {
@@ -139,7 +139,7 @@ std::optional<std::vector<KeyValue>> keys_in(std::string_view body) {
 StoreError error_of(unsigned status, std::string_view body) {
   const std::string said(body.substr(0, 300));
   const std::string what = said.empty() ? fmt::format("Consul answered with status {}", status) : said;
-  const auto says = [&](std::string_view part) { return said.find(part) != std::string::npos; };
+  const auto says = [&](std::string_view part) { return said.contains(part); };
   if (says("invalid session")) return {StoreFailure::kLost, what};
   if (says("Invalid Session TTL")) return {StoreFailure::kRejected, what};
   // Consul says these before it proposes anything, so nothing was written.

@@ -48,7 +48,7 @@ Outcome<boost::json::object> api2_answer(const net::HttpResponse& response, cons
                    " does not offer version 2 of etcd's API, which the section `etcd` means. Name the section `etcd3`; "
                    "if the cluster has its keys in version 2, start etcd with --enable-v2";
   if (response.status == 401) failure.what += " (see etcd.username and etcd.password)";
-  return tl::unexpected(std::move(failure));
+  return std::unexpected(std::move(failure));
 }
 
 }  // namespace matriarch::store::etcd

@@ -130,20 +130,20 @@ asio::awaitable<Client::Answer> Client::call(Request request, Deadline deadline)
       if (!answer.error().was_silent || reason.empty()) reason = answer.error().what;
       answer.error().what = reason;
       last = std::move(answer.error());
-      if (last.kind == Failure::Kind::kRefused || last.kind == Failure::Kind::kLogin) co_return tl::unexpected(last);
+      if (last.kind == Failure::Kind::kRefused || last.kind == Failure::Kind::kLogin) co_return std::unexpected(last);
       was_ambiguous = was_ambiguous || last.kind == Failure::Kind::kAmbiguous;
-      if (was_ambiguous && !request.repeatable) co_return tl::unexpected(last);
+      if (was_ambiguous && !request.repeatable) co_return std::unexpected(last);
     }
     next_discovery_ = {};  // nobody answers: whoever does next may know of others
     co_await search(deadline);
   } while (!closed_ && co_await pause(backoff.after_failure(), deadline));
   if (was_ambiguous) last.kind = Failure::Kind::kAmbiguous;
-  co_return tl::unexpected(last);
+  co_return std::unexpected(last);
 }
 
 asio::awaitable<Client::Answer> Client::long_poll(Request request, Deadline deadline) {
   const auto order = servers_.in_order(Clock::now());
-  if (order.empty()) co_return tl::unexpected(ended("no server of the store is known"));
+  if (order.empty()) co_return std::unexpected(ended("no server of the store is known"));
   co_return co_await send(order.front(), std::move(request), deadline);
 }
 
@@ -160,7 +160,7 @@ asio::awaitable<bool> Client::pause(milliseconds length, Deadline deadline) {
 asio::awaitable<Client::Answer> Client::ask(ServerPtr server, Request request, Deadline deadline) {
   if (auto failure = co_await prepare(server, deadline)) {
     note(server, *failure);
-    co_return tl::unexpected(*failure);
+    co_return std::unexpected(*failure);
   }
   Answer answer = co_await send_logged_in(server, request, deadline);
   if (!answer && answer.error().is_stale && co_await has_quorum(server, deadline)) answer = co_await send_logged_in(server, request, deadline);
@@ -190,7 +190,7 @@ asio::awaitable<Client::Answer> Client::send_logged_in(ServerPtr server, Request
     co_return answer;
   }
   for (int logins = 0; logins < 2; ++logins) {
-    if (auto failure = co_await log_in(server, token, deadline)) co_return tl::unexpected(*failure);
+    if (auto failure = co_await log_in(server, token, deadline)) co_return std::unexpected(*failure);
     token = token_;
     answer = co_await send(server, request, deadline);
     if (answer || !answer.error().is_unknown_token()) break;
@@ -221,11 +221,11 @@ net::HttpRequest Client::http_request(const Request& request) const {
 }
 
 asio::awaitable<Client::Response> Client::exchange(ServerPtr server, net::HttpRequest message, Deadline deadline) {
-  if (closed_) co_return tl::unexpected(ended("closed"));
+  if (closed_) co_return std::unexpected(ended("closed"));
   requests_.fetch_add(1, std::memory_order_relaxed);
   auto response = co_await server->http->request(std::move(message), left_until(deadline));
   if (!response && response.error().failure == net::NetFailure::kTls) complaints_.say(response.error().what);
-  if (!response) co_return tl::unexpected(failure_of(response.error()));
+  if (!response) co_return std::unexpected(failure_of(response.error()));
   co_return std::move(*response);
 }
 
@@ -234,22 +234,22 @@ asio::awaitable<Client::Answer> Client::send(ServerPtr server, Request request, 
   // A server must not go on with what nobody waits for any more: it would happen when others have acted since.
   message.headers.push_back({"Grpc-Timeout", fmt::format("{}m", left_until(deadline).count())});
   auto response = co_await exchange(server, std::move(message), deadline);
-  if (!response) co_return tl::unexpected(response.error());
+  if (!response) co_return std::unexpected(response.error());
   if (settings_.api2) {
     Answer answer = api2_answer(*response, server->name, kLargestAnswer);
     if (!answer && answer.error().kind == Failure::Kind::kRefused) complaints_.say(answer.error().what);
-    if (auto failure = answer ? judge(server, header_of(*answer), false) : std::nullopt) co_return tl::unexpected(*failure);
+    if (auto failure = answer ? judge(server, header_of(*answer), false) : std::nullopt) co_return std::unexpected(*failure);
     co_return answer;
   }
-  if (response->status >= 400) co_return tl::unexpected(failure_of(response->status, response->body));
+  if (response->status >= 400) co_return std::unexpected(failure_of(response->status, response->body));
   auto parsed = model::read_json(response->body, kLargestAnswer);
   if (!parsed || !parsed->is_object()) {
-    co_return tl::unexpected(Failure{.kind = Failure::Kind::kAmbiguous, .what = server->name + " answered with something that is not JSON"});
+    co_return std::unexpected(Failure{.kind = Failure::Kind::kAmbiguous, .what = server->name + " answered with something that is not JSON"});
   }
   json::object answer = std::move(parsed->get_object());
-  if (answer.contains("error")) co_return tl::unexpected(failure_of(response->status, response->body));  // of a stream that had begun
+  if (answer.contains("error")) co_return std::unexpected(failure_of(response->status, response->body));  // of a stream that had begun
   const Header header = header_of(answer.contains("result") ? model::object_at(answer, "result") : answer);
-  if (auto failure = judge(server, header, settles_term(request))) co_return tl::unexpected(*failure);
+  if (auto failure = judge(server, header, settles_term(request))) co_return std::unexpected(*failure);
   co_return answer;
 }
 

@@ -25,7 +25,7 @@ boost::asio::awaitable<ports::StoreResult<Committed>> commit(std::shared_ptr<Cli
     const Deadline next = Clock::now() + kPause;
     if (!was_ambiguous || next >= deadline) {
       if (was_repeated) failure.kind = Failure::Kind::kAmbiguous;
-      co_return tl::unexpected(store_error(failure));
+      co_return std::unexpected(store_error(failure));
     }
     boost::asio::steady_timer timer(client->executor(), next);
     co_await timer.async_wait(boost::asio::use_awaitable);

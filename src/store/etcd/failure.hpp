@@ -27,7 +27,7 @@ struct Failure {
 };
 
 template <typename T>
-using Outcome = tl::expected<T, Failure>;
+using Outcome = std::expected<T, Failure>;
 
 // An HTTP answer with a status of 400 or more.
 Failure failure_of(unsigned status, std::string_view body);

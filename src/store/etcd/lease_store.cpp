@@ -73,11 +73,11 @@ asio::awaitable<StoreResult<SessionGrant>> LeaseStore::open_session(Milliseconds
   if (!answer) {
     auto error = store_error(answer.error());
     if (error.failure == StoreFailure::kUnknown) error.failure = StoreFailure::kUnreachable;
-    co_return tl::unexpected(error);
+    co_return std::unexpected(error);
   }
   const SessionGrant grant{.session = {number_in(*answer, "ID")}, .ttl_granted = ttl_in(*answer)};
   if (!grant.session.valid() || grant.ttl_granted <= Milliseconds(0)) {
-    co_return tl::unexpected(StoreError{StoreFailure::kRejected, "the store granted a lease without id or ttl: " + model::write_json(*answer)});
+    co_return std::unexpected(StoreError{StoreFailure::kRejected, "the store granted a lease without id or ttl: " + model::write_json(*answer)});
   }
   co_return grant;
 }
@@ -86,7 +86,7 @@ asio::awaitable<StoreResult<LeaseStore::Kept>> LeaseStore::keep_alive(SessionTok
   const auto sent = Clock::now();
   Request request{.path = "/lease/keepalive", .body = fmt::format(R"({{"ID":"{}"}})", session.value), .repeatable = true};
   const auto answer = co_await client_->call(std::move(request), deadline);
-  if (!answer) co_return tl::unexpected(while_renewing(answer.error()));
+  if (!answer) co_return std::unexpected(while_renewing(answer.error()));
   const json::object& result = model::object_at(*answer, "result");
   const Milliseconds ttl = ttl_in(result);
   if (ttl > Milliseconds(0) && number_in(result, "ID") == session.value) {
@@ -98,10 +98,10 @@ asio::awaitable<StoreResult<LeaseStore::Kept>> LeaseStore::keep_alive(SessionTok
     leader_was_told_ = names_keys || has_leader;
     co_return Kept{.grant = {.session = session, .ttl_granted = ttl}, .has_leader = has_leader};
   }
-  if (number_in(result, "ID") == session.value) co_return tl::unexpected(StoreError{StoreFailure::kLost, "the session has run out"});
+  if (number_in(result, "ID") == session.value) co_return std::unexpected(StoreError{StoreFailure::kLost, "the session has run out"});
   // An error inside of a stream's answer, which comes with status 200.
   const auto failure = failure_of(200, model::write_json(*answer));
-  co_return tl::unexpected(while_renewing(failure));
+  co_return std::unexpected(while_renewing(failure));
 }
 
 asio::awaitable<StoreResult<SessionGrant>> LeaseStore::renew(SessionToken session, MemberName me, bool holding, Milliseconds timeout) {
@@ -109,10 +109,10 @@ asio::awaitable<StoreResult<SessionGrant>> LeaseStore::renew(SessionToken sessio
   const Deadline deadline = Clock::now() + timeout;
   if (!holding || leader_was_told_) {
     const auto kept = co_await keep_alive(session, me, deadline);
-    if (!kept) co_return tl::unexpected(kept.error());
+    if (!kept) co_return std::unexpected(kept.error());
     if (!holding || kept->has_leader) co_return kept->grant;
     auto confirmed = co_await confirm_leader(session, std::move(me), deadline);
-    if (!confirmed) co_return tl::unexpected(confirmed.error());
+    if (!confirmed) co_return std::unexpected(confirmed.error());
     co_return kept->grant;
   }
   // Side by side: the session alone does not say whose the leader key is.
@@ -120,19 +120,19 @@ asio::awaitable<StoreResult<SessionGrant>> LeaseStore::renew(SessionToken sessio
   auto confirming = confirm_leader(session, me, deadline);
   auto [kept, confirmed] = co_await (std::move(keeping) && std::move(confirming));
   // A definite "no" outweighs an answer that did not come.
-  if (!kept && kept.error().failure == StoreFailure::kLost) co_return tl::unexpected(kept.error());
-  if (!confirmed) co_return tl::unexpected(confirmed.error());
-  if (!kept) co_return tl::unexpected(kept.error());
+  if (!kept && kept.error().failure == StoreFailure::kLost) co_return std::unexpected(kept.error());
+  if (!confirmed) co_return std::unexpected(confirmed.error());
+  if (!kept) co_return std::unexpected(kept.error());
   co_return kept->grant;
 }
 
 asio::awaitable<StoreResult<void>> LeaseStore::confirm_leader(SessionToken session, MemberName me, Deadline deadline) {
   Request request{.path = "/kv/range", .body = model::write_json(range(leader_)), .repeatable = true};
   const auto answer = co_await client_->call(std::move(request), deadline);
-  if (!answer) co_return tl::unexpected(while_renewing(answer.error()));
+  if (!answer) co_return std::unexpected(while_renewing(answer.error()));
   const auto leader = first_of(*answer);
-  if (!leader || leader->value.empty()) co_return tl::unexpected(StoreError{StoreFailure::kConflict, "the leader key is gone"});
-  if (leader->value != me.text) co_return tl::unexpected(StoreError{StoreFailure::kLost, "the leader key belongs to " + leader->value});
+  if (!leader || leader->value.empty()) co_return std::unexpected(StoreError{StoreFailure::kConflict, "the leader key is gone"});
+  if (leader->value != me.text) co_return std::unexpected(StoreError{StoreFailure::kLost, "the leader key belongs to " + leader->value});
   if (leader->lease != session.value) co_return co_await rebind(session, me, leader->mod_revision, deadline);
   co_return StoreResult<void>{};
 }
@@ -141,14 +141,14 @@ asio::awaitable<StoreResult<void>> LeaseStore::confirm_leader(SessionToken sessi
 asio::awaitable<StoreResult<void>> LeaseStore::rebind(SessionToken session, MemberName me, std::int64_t seen, Deadline deadline) {
   auto bound = co_await bind_own(session, std::move(me), seen, deadline);
   if (bound) co_return StoreResult<void>{};
-  co_return tl::unexpected(while_rebinding(bound.error()));
+  co_return std::unexpected(while_rebinding(bound.error()));
 }
 
 asio::awaitable<StoreResult<void>> LeaseStore::close_session(SessionToken session, Milliseconds timeout) {
   Request request{.path = "/lease/revoke", .body = fmt::format(R"({{"ID":"{}"}})", session.value), .repeatable = true};
   const auto answer = co_await client_->call(std::move(request), Clock::now() + timeout);
   if (answer || answer.error().is_missing_lease()) co_return StoreResult<void>{};
-  co_return tl::unexpected(store_error(answer.error()));
+  co_return std::unexpected(store_error(answer.error()));
 }
 
 // ---- the leader key ------------------------------------------------------------------------------------------------
@@ -174,7 +174,7 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::acquire_free(SessionToken ses
   transaction.failure.emplace_back(op_range(range(leader_)));
 
   auto committed = co_await commit(client_, std::move(transaction), deadline);
-  if (!committed) co_return tl::unexpected(committed.error());
+  if (!committed) co_return std::unexpected(committed.error());
   if (committed->succeeded()) co_return Revision{committed->revision()};
   const auto leader = first_of(response_in(committed->answer, 0, "response_range"));
   if (leader && leader->value == me.text) {
@@ -185,7 +185,7 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::acquire_free(SessionToken ses
     co_return co_await acquire_free(session, std::move(me), std::move(guards), leader->mod_revision, deadline);
   }
   const std::string why = leader && !leader->value.empty() ? "the leader key belongs to " + leader->value : "/sync or /failover changed meanwhile";
-  co_return tl::unexpected(StoreError{StoreFailure::kConflict, why});
+  co_return std::unexpected(StoreError{StoreFailure::kConflict, why});
 }
 
 asio::awaitable<StoreResult<std::optional<KeyValue>>> LeaseStore::read_leader(Deadline deadline) {
@@ -194,15 +194,15 @@ asio::awaitable<StoreResult<std::optional<KeyValue>>> LeaseStore::read_leader(De
   if (answer) co_return first_of(*answer);
   StoreError error = store_error(answer.error());
   if (error.failure == StoreFailure::kUnknown) error.failure = StoreFailure::kUnreachable;  // a read changed nothing
-  co_return tl::unexpected(error);
+  co_return std::unexpected(error);
 }
 
 asio::awaitable<StoreResult<Revision>> LeaseStore::take_over_own(SessionToken session, MemberName me, Deadline deadline) {
   const auto read = co_await read_leader(deadline);
-  if (!read) co_return tl::unexpected(read.error());
+  if (!read) co_return std::unexpected(read.error());
   const auto& leader = *read;
-  if (!leader) co_return tl::unexpected(StoreError{StoreFailure::kConflict, "the leader key is gone"});
-  if (leader->value != me.text) co_return tl::unexpected(StoreError{StoreFailure::kConflict, "the leader key belongs to " + leader->value});
+  if (!leader) co_return std::unexpected(StoreError{StoreFailure::kConflict, "the leader key is gone"});
+  if (leader->value != me.text) co_return std::unexpected(StoreError{StoreFailure::kConflict, "the leader key belongs to " + leader->value});
   co_return co_await bind_own(session, std::move(me), leader->mod_revision, deadline);
 }
 
@@ -214,12 +214,12 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::bind_own(SessionToken session
   transaction.success.emplace_back(op_put(put(leader_, me.text, session.value)));
   transaction.failure.emplace_back(op_range(range(leader_)));
   auto committed = co_await commit(client_, std::move(transaction), deadline);
-  if (!committed) co_return tl::unexpected(committed.error());
+  if (!committed) co_return std::unexpected(committed.error());
   if (committed->succeeded()) co_return Revision{committed->revision()};
   const auto leader = first_of(response_in(committed->answer, 0, "response_range"));
   if (leader && leader->value == me.text && leader->lease == session.value) co_return Revision{leader->mod_revision};
   const bool is_ours = leader && leader->value == me.text;
-  co_return tl::unexpected(StoreError{StoreFailure::kConflict, is_ours ? "the leader key was written meanwhile"
+  co_return std::unexpected(StoreError{StoreFailure::kConflict, is_ours ? "the leader key was written meanwhile"
                                                                        : "the leader key belongs to " + (leader ? leader->value : std::string("nobody"))});
 }
 
@@ -227,14 +227,14 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::bind_own(SessionToken session
 asio::awaitable<StoreResult<void>> LeaseStore::release(MemberName me, Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   const auto leader = co_await read_leader(deadline);
-  if (!leader) co_return tl::unexpected(leader.error());
+  if (!leader) co_return std::unexpected(leader.error());
   if (!*leader || (*leader)->value != me.text) co_return StoreResult<void>{};
   Transaction transaction;
   transaction.compare.emplace_back(has_value(leader_, me.text));
   transaction.compare.emplace_back(has_mod_revision(leader_, (*leader)->mod_revision));
   transaction.success.emplace_back(op_delete(delete_key(leader_)));
   auto committed = co_await commit(client_, std::move(transaction), deadline);
-  if (!committed) co_return tl::unexpected(committed.error());
+  if (!committed) co_return std::unexpected(committed.error());
   co_return StoreResult<void>{};  // when the comparison failed the key is gone, or another's
 }
 

@@ -48,7 +48,7 @@ RecordStore::Rehearsed Store::rehearse_write(Milliseconds timeout) {
   transaction.compare.emplace_back(has_mod_revision(leader, 1));
   transaction.success.emplace_back(op_put(put(leader, "nobody")));
   const auto answer = co_await commit(client_, std::move(transaction), Clock::now() + timeout);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   co_return StoreResult<void>();
 }
 
@@ -56,7 +56,7 @@ asio::awaitable<StoreResult<void>> Store::delete_cluster(Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   Request request{.path = "/kv/deleterange", .body = model::write_json(delete_prefix(prefix_)), .repeatable = true};
   const auto answer = co_await client_->call(std::move(request), deadline);
-  if (!answer) co_return tl::unexpected(store_error(answer.error()));
+  if (!answer) co_return std::unexpected(store_error(answer.error()));
   const auto read_again = co_await watcher_->read(deadline);
   co_return after_deletion(read_again);
 }
@@ -67,7 +67,7 @@ asio::awaitable<StoreResult<Revision>> Store::make(Change change, Milliseconds t
   const Deadline deadline = Clock::now() + timeout;
   Transaction transaction = transaction_of(change);
   auto committed = co_await commit(client_, std::move(transaction), deadline);
-  if (!committed) co_return tl::unexpected(committed.error());
+  if (!committed) co_return std::unexpected(committed.error());
   if (committed->succeeded()) co_return took_effect(change, committed->revision());
   co_return did_not(change, committed->answer, committed->was_repeated);
 }

@@ -103,7 +103,7 @@ asio::awaitable<ports::StoreResult<std::shared_ptr<const model::Cluster>>> Watch
   if (!records) {
     auto error = store_error(records.error());
     if (error.failure == ports::StoreFailure::kUnknown) error.failure = ports::StoreFailure::kUnreachable;  // a read has no effect
-    co_return tl::unexpected(error);
+    co_return std::unexpected(error);
   }
   // The revisions of another cluster compare with nothing.
   const bool is_another = cluster_id_ != client_->cluster_id();

@@ -42,7 +42,7 @@ asio::awaitable<Outcome<WholeRead::Records>> WholeRead::read(Deadline deadline) 
 asio::awaitable<Outcome<WholeRead::Records>> WholeRead::read_everything(Deadline deadline) {
   Request request{.path = "/kv/range", .body = model::write_json(range_of_prefix(prefix_)), .repeatable = true};
   const auto answer = co_await client_->call(std::move(request), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   co_return Records{.all = key_values_of(*answer), .revision = header_of(*answer).revision};
 }
 
@@ -53,7 +53,7 @@ asio::awaitable<Outcome<WholeRead::Records>> WholeRead::read_own(Deadline deadli
     names["keys_only"] = true;
     Request ask_names{.path = "/kv/range", .body = model::write_json(names), .repeatable = true};
     const auto listed = co_await client_->call(std::move(ask_names), deadline);
-    if (!listed) co_return tl::unexpected(listed.error());
+    if (!listed) co_return std::unexpected(listed.error());
     Transaction transaction;
     std::vector<std::string> strangers;
     for (const auto& key : key_values_of(*listed)) {
@@ -68,7 +68,7 @@ asio::awaitable<Outcome<WholeRead::Records>> WholeRead::read_own(Deadline deadli
     Request ask_records{
         .path = "/kv/txn", .body = model::write_json(std::move(transaction).body()), .repeatable = true};
     const auto answer = co_await client_->call(std::move(ask_records), deadline);
-    if (!answer) co_return tl::unexpected(answer.error());
+    if (!answer) co_return std::unexpected(answer.error());
     if (header_of(*answer).revision != header_of(*listed).revision) continue;
     Records records{.revision = header_of(*answer).revision};
     for (std::size_t i = 0; i < count; ++i) {

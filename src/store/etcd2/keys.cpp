@@ -33,7 +33,7 @@ AsyncResult<Tree> Keys::read() {
     error = etcd::store_error(answer.error());
   }
   if (error.failure != StoreFailure::kRejected) error.failure = StoreFailure::kUnreachable;
-  co_return tl::unexpected(unknown_if(may_have_written_, std::move(error)));
+  co_return std::unexpected(unknown_if(may_have_written_, std::move(error)));
 }
 
 asio::awaitable<std::optional<Tree>> Keys::send(etcd::Request request) {

@@ -38,7 +38,7 @@ LeaseStore::LeaseStore(boost::asio::any_io_executor executor, etcd::ClientSettin
 AsyncResult<SessionGrant> LeaseStore::open_session(Milliseconds ttl, Milliseconds timeout) {
   Keys keys(client_, prefix_, timeout);
   const auto tree = co_await keys.read();
-  if (!tree) co_return tl::unexpected(tree.error());
+  if (!tree) co_return std::unexpected(tree.error());
   co_return grant_of(sessions_->open(std::chrono::ceil<std::chrono::seconds>(ttl)));
 }
 
@@ -48,8 +48,8 @@ AsyncResult<SessionGrant> LeaseStore::renew(SessionToken session, MemberName me,
     if (!tree) co_return failed(StoreFailure::kUnreachable, tree.error().what);
     const KeyValue leader = tree->record(layout::kLeader);
     if (leader.lease == session.value) sessions_->adopt(session);  // of an agent that was restarted
-    if (!sessions_->knows(session)) co_return tl::unexpected(session_has_ended());
-    if (holding && leader.value != me.text) co_return tl::unexpected(lost_to(leader.value));
+    if (!sessions_->knows(session)) co_return std::unexpected(session_has_ended());
+    if (holding && leader.value != me.text) co_return std::unexpected(lost_to(leader.value));
     bool is_renewed = true;
     if (holding && leader.lease != session.value) is_renewed = co_await keys.set(*tree, leader.key, me.text, session);
     const auto records = tree->records();
@@ -64,8 +64,8 @@ AsyncResult<Revision> LeaseStore::acquire(SessionToken session, MemberName me, m
                                           Milliseconds timeout) {
   for (Keys keys(client_, prefix_, timeout);;) {
     const auto tree = co_await keys.read();
-    if (!tree) co_return tl::unexpected(tree.error());
-    if (!sessions_->knows(session)) co_return tl::unexpected(session_has_ended());
+    if (!tree) co_return std::unexpected(tree.error());
+    if (!sessions_->knows(session)) co_return std::unexpected(session_has_ended());
     const KeyValue leader = tree->stored(layout::kLeader);
     std::string obstacle = leader.value == me.text ? "" : obstacle_to_acquisition(*tree, guards);
     if (!obstacle.empty()) co_return failed(StoreFailure::kConflict, std::move(obstacle));
@@ -77,7 +77,7 @@ AsyncResult<Revision> LeaseStore::acquire(SessionToken session, MemberName me, m
 AsyncResult<void> LeaseStore::erase_all(std::function<bool(const KeyValue&)> is_meant, Milliseconds timeout) {
   for (Keys keys(client_, prefix_, timeout);;) {
     const auto tree = co_await keys.read();
-    if (!tree) co_return tl::unexpected(tree.error());
+    if (!tree) co_return std::unexpected(tree.error());
     bool are_gone = true;
     const auto records = tree->records();
     for (const KeyValue& record : records) {

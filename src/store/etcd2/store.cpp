@@ -51,7 +51,7 @@ void Store::suspect(const MemberName& /*member*/) {
 AsyncResult<ClusterPtr> Store::read(Milliseconds timeout) {
   Keys keys(client_, prefix_, timeout);
   const auto tree = co_await watcher_->read(keys);
-  if (!tree) co_return tl::unexpected(tree.error());
+  if (!tree) co_return std::unexpected(tree.error());
   co_return view();
 }
 
@@ -62,7 +62,7 @@ RecordStore::Rehearsed Store::rehearse_write(Milliseconds timeout) {
                         .repeatable = true,
                         .method = "PUT"};
   const auto answer = co_await client_->call(std::move(request), Clock::now() + timeout);
-  if (!answer) co_return tl::unexpected(etcd::store_error(answer.error()));
+  if (!answer) co_return std::unexpected(etcd::store_error(answer.error()));
   co_return StoreResult<void>();
 }
 
@@ -70,7 +70,7 @@ AsyncResult<void> Store::delete_cluster(Milliseconds timeout) {
   for (Keys keys(client_, prefix_, timeout);;) {
     const bool is_made = co_await keys.erase_all();
     const auto tree = co_await watcher_->read(keys);
-    if (!tree) co_return tl::unexpected(tree.error());
+    if (!tree) co_return std::unexpected(tree.error());
     if (is_made || tree->records().empty()) co_return StoreResult<void>();
   }
 }
@@ -79,12 +79,12 @@ RecordStore::Written Store::make(Change change, Milliseconds timeout) {
   Keys keys(client_, prefix_, timeout);
   for (bool is_made = false;;) {
     const auto tree = co_await watcher_->read(keys);
-    if (!tree) co_return tl::unexpected(tree.error());
+    if (!tree) co_return std::unexpected(tree.error());
     if (is_made) co_return keys.version();
     // A restarted agent may write before its first renewal has taken up the session of the leader key.
     if (change.session != 0 && !sessions_->knows({change.session}) &&
         tree->record(layout::kLeader).lease != change.session)
-      co_return tl::unexpected(session_has_ended());
+      co_return std::unexpected(session_has_ended());
     const KeyValue present = tree->record(change.name), leader = tree->stored(layout::kLeader);
     // We may have set the key without getting the answer, and so without writing its note. If it was another node after
     // all, only one of the two succeeds in writing the note.

@@ -135,14 +135,14 @@ Client::Attempt Client::judge(const Call& call, const net::HttpResponse& respons
   if (failure.may_pass) {
     const bool may_be_done = !is_busy && call.method != "GET";
     failure.error.failure = may_be_done ? StoreFailure::kUnknown : StoreFailure::kUnreachable;
-    return tl::unexpected(failure);
+    return std::unexpected(failure);
   }
   if (status == 401 || status == 403) failure.error.what += why_unknown();
   // The file may hold a newer token by now: read it again for the next attempt.
   if (status == 401) token_read_at_.reset();
   failure.may_pass = status == 401 || (status == 403 && call.repeats_forbidden);
   tell(failure.error.what);
-  return tl::unexpected(failure);
+  return std::unexpected(failure);
 }
 
 // Only for refusals, which need the operator. Other failures pass by themselves.
@@ -152,7 +152,7 @@ void Client::tell(const std::string& trouble) {
 
 asio::awaitable<Client::Attempt> Client::ask(Call call, Milliseconds timeout) {
   const auto self = shared_from_this();
-  if (closed_) co_return tl::unexpected(Failed{.error = {StoreFailure::kUnreachable, "closed"}});
+  if (closed_) co_return std::unexpected(Failed{.error = {StoreFailure::kUnreachable, "closed"}});
   look_for_servers();
   const std::string address = net::to_string(endpoint());
   auto request = request_of(call);
@@ -163,7 +163,7 @@ asio::awaitable<Client::Attempt> Client::ask(Call call, Milliseconds timeout) {
   leave(address);
   const bool may_be_done = response.error().may_have_been_processed && call.method != "GET";
   const auto failure = may_be_done ? StoreFailure::kUnknown : StoreFailure::kUnreachable;
-  co_return tl::unexpected(Failed{.error = {failure, response.error().what}, .may_pass = true});
+  co_return std::unexpected(Failed{.error = {failure, response.error().what}, .may_pass = true});
 }
 
 AsyncResult<Answer> Client::call(Call call, Deadline deadline) {
@@ -177,7 +177,7 @@ AsyncResult<Answer> Client::call(Call call, Deadline deadline) {
     }
     const Failed& failure = answer.error();
     const auto pause = failure.rest.value_or(attempts.add(failure.error));
-    if (!failure.may_pass || closed_ || time_left(deadline) <= pause) co_return tl::unexpected(attempts.error());
+    if (!failure.may_pass || closed_ || time_left(deadline) <= pause) co_return std::unexpected(attempts.error());
     asio::steady_timer timer(executor_, pause);
     co_await timer.async_wait(asio::use_awaitable);
   }
@@ -186,7 +186,7 @@ AsyncResult<Answer> Client::call(Call call, Deadline deadline) {
 AsyncResult<std::optional<Object>> Client::read_object(std::string path, Deadline deadline) {
   Call get{.path = std::move(path)};
   const auto answer = co_await call(std::move(get), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   if (answer->status == 404) co_return std::nullopt;
   auto object = object_in(answer->body);
   if (!object) co_return failed(StoreFailure::kUnreachable, message_in(answer->body));

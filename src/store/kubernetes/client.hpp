@@ -85,7 +85,7 @@ class Client : public std::enable_shared_from_this<Client> {
     bool may_pass = false;
     std::optional<Milliseconds> rest = {};  // that the server asks for
   };
-  using Attempt = tl::expected<Answer, Failed>;
+  using Attempt = std::expected<Answer, Failed>;
 
   boost::asio::awaitable<Attempt> ask(Call call, Milliseconds timeout);
   Attempt judge(const Call& call, const net::HttpResponse& response);

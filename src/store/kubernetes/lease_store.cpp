@@ -59,7 +59,7 @@ AsyncResult<std::optional<Object>> LeaseStore::read(Kind kind, std::string name,
 // lock.
 AsyncResult<SessionGrant> LeaseStore::open_session(Milliseconds ttl, Milliseconds timeout) {
   const auto leader = co_await read_leader(Clock::now() + timeout);
-  if (!leader) co_return tl::unexpected(leader.error());
+  if (!leader) co_return std::unexpected(leader.error());
   const auto seconds = std::max(std::chrono::ceil<std::chrono::seconds>(ttl), std::chrono::seconds(1));
   co_return SessionGrant{.session = node_->sessions.open(seconds), .ttl_granted = seconds};
 }
@@ -68,9 +68,9 @@ AsyncResult<SessionGrant> LeaseStore::renew(SessionToken session, MemberName me,
   const Deadline deadline = Clock::now() + timeout;
   if (holding) co_return co_await renew_lock(session, std::move(me), deadline);
   const auto leader = co_await read_leader(deadline);
-  if (!leader) co_return tl::unexpected(while_renewing(leader.error()));
+  if (!leader) co_return std::unexpected(while_renewing(leader.error()));
   const auto known = node_->sessions.find(session);
-  if (!known) co_return tl::unexpected(session_has_ended());
+  if (!known) co_return std::unexpected(session_has_ended());
   co_return SessionGrant{.session = session, .ttl_granted = known->ttl};
 }
 
@@ -82,7 +82,7 @@ AsyncResult<std::optional<Lock>> LeaseStore::prolong(SessionToken session, Membe
   auto call = guarded_change_of(path(), ours, fields);
   call.repeats_forbidden = true;
   const auto answer = co_await client_->call(std::move(call), deadline);
-  if (!answer) co_return tl::unexpected(while_renewing(answer.error()));
+  if (!answer) co_return std::unexpected(while_renewing(answer.error()));
   if (!answer->is_good()) co_return std::nullopt;
   const auto object = object_in(answer->body);
   if (!object) co_return failed(StoreFailure::kUnreachable, "the answer cannot be read");
@@ -97,17 +97,17 @@ AsyncResult<std::optional<Lock>> LeaseStore::prolong(SessionToken session, Membe
 
 AsyncResult<SessionGrant> LeaseStore::renew_lock(SessionToken session, MemberName me, Deadline deadline) {
   const auto prolonged = co_await prolong(session, me, deadline);
-  if (!prolonged) co_return tl::unexpected(prolonged.error());
+  if (!prolonged) co_return std::unexpected(prolonged.error());
   // The grant is the ttl in the lock, because the others go by that. A lock without one is written anew below.
   if (*prolonged && (*prolonged)->ttl()) {
     co_return SessionGrant{.session = session, .ttl_granted = *(*prolonged)->ttl()};
   }
   const auto leader = co_await read_leader(deadline);
-  if (!leader) co_return tl::unexpected(while_renewing(leader.error()));
+  if (!leader) co_return std::unexpected(while_renewing(leader.error()));
   const Lock lock = lock_of(*leader);
   const auto known = node_->sessions.find(session);
-  if (!known) co_return tl::unexpected(session_has_ended());
-  if (lock.leader.empty()) co_return tl::unexpected(another_leads(lock));
+  if (!known) co_return std::unexpected(session_has_ended());
+  if (lock.leader.empty()) co_return std::unexpected(another_leads(lock));
   if (lock.leader != me.text) co_return failed(StoreFailure::kLost, another_leads(lock).what);
   // Our name under another session: one of ours, from before a restart or a change of ttl, or Patroni's on this node.
   const auto taken = co_await take(session, std::move(me), *leader, deadline);
@@ -135,7 +135,7 @@ AsyncResult<void> LeaseStore::leave_pod(SessionToken session, Deadline deadline)
                       .labels = labels_of_member(nobody, false, place_)};
   auto call = guarded_change_of(place_.own_pod_path(), ours, fields);
   const auto answer = co_await client_->call(std::move(call), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   co_return StoreResult<void>{};  // or another session is there by now, or the Pod is gone
 }
 
@@ -145,21 +145,21 @@ AsyncResult<Revision> LeaseStore::acquire(SessionToken session, MemberName me, m
                                           Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   const auto leader = co_await read_leader(deadline);
-  if (!leader) co_return tl::unexpected(leader.error());
-  if (!node_->sessions.find(session)) co_return tl::unexpected(session_has_ended());
+  if (!leader) co_return std::unexpected(leader.error());
+  if (!node_->sessions.find(session)) co_return std::unexpected(session_has_ended());
   const Lock lock = lock_of(*leader);
   if (lock.leader != me.text) {
     // The object's version changes with each renewal, so a fenced holder is known by its session.
     const bool is_free = guards.replaces
                              ? lock.leader == guards.replaces->name.text && lock.session == guards.replaces->session
                              : lock.leader.empty() || node_->lock.has_run_out(lock);
-    if (guards.only_if_ours || !is_free) co_return tl::unexpected(another_leads(lock));
+    if (guards.only_if_ours || !is_free) co_return std::unexpected(another_leads(lock));
     const auto hold = co_await check_guards(guards, deadline);
-    if (!hold) co_return tl::unexpected(hold.error());
+    if (!hold) co_return std::unexpected(hold.error());
   } else if (lock.session == session.value) {
     // Written by a request whose answer was lost, perhaps long ago: it counts from now on only if it is renewed now.
     const auto prolonged = co_await prolong(session, me, deadline);
-    if (!prolonged) co_return tl::unexpected(prolonged.error());
+    if (!prolonged) co_return std::unexpected(prolonged.error());
     const auto known = node_->sessions.find(session);
     if (*prolonged && known && known->term != 0) co_return Revision{known->term};
   }
@@ -179,7 +179,7 @@ AsyncResult<void> LeaseStore::check_guards(model::AcquireLease guards, Deadline 
   for (const Guard& guard : all) {
     if (!guard.expected) continue;
     const auto object = co_await read(Kind::kObjects, guard.object, deadline);
-    if (!object) co_return tl::unexpected(object.error());
+    if (!object) co_return std::unexpected(object.error());
     const std::int64_t version = version_of(*object, names_, guard.record);
     if (version == guard.expected->value) continue;
     const std::string what =
@@ -194,7 +194,7 @@ AsyncResult<void> LeaseStore::check_guards(model::AcquireLease guards, Deadline 
 AsyncResult<Revision> LeaseStore::take(SessionToken session, MemberName me, std::optional<Object> seen,
                                        Deadline deadline, bool holder_may_live) {
   const auto known = node_->sessions.find(session);
-  if (!known) co_return tl::unexpected(session_has_ended());
+  if (!known) co_return std::unexpected(session_has_ended());
   const auto subsets = co_await address(me, deadline);
   const Lock watched = lock_of(seen);
   while (true) {
@@ -213,10 +213,10 @@ AsyncResult<Revision> LeaseStore::take(SessionToken session, MemberName me, std:
     auto call = seen ? change_of(path(), fields, seen->version)
                      : creation_of(place_.path(Kind::kObjects), names_.leader, place_, fields);
     const auto answer = co_await client_->call(std::move(call), deadline);
-    if (!answer) co_return tl::unexpected(answer.error());
+    if (!answer) co_return std::unexpected(answer.error());
     auto object = answer->is_good() ? object_in(answer->body) : std::nullopt;
     if (!object) {
-      if (!answer->is_overtaken()) co_return tl::unexpected(refusal_of(*answer));
+      if (!answer->is_overtaken()) co_return std::unexpected(refusal_of(*answer));
       const auto now = co_await read_leader(deadline);
       if (!now) co_return failed(StoreFailure::kUnknown, now.error().what);
       object = *now;
@@ -229,7 +229,7 @@ AsyncResult<Revision> LeaseStore::take(SessionToken session, MemberName me, std:
     }
     // A change of other annotations leaves the lock as it was, so the write is tried again. Not so if the holder may be
     // alive: it notes its promotion on this object, and then the guards must be checked anew.
-    if (holder_may_live || !lock.stands_as(watched)) co_return tl::unexpected(another_leads(lock));
+    if (holder_may_live || !lock.stands_as(watched)) co_return std::unexpected(another_leads(lock));
     seen = std::move(object);
   }
 }
@@ -243,7 +243,7 @@ AsyncResult<void> LeaseStore::release(MemberName me, Milliseconds timeout) {
 AsyncResult<void> LeaseStore::give_back(MemberName me, std::optional<SessionToken> session, Deadline deadline) {
   while (true) {
     const auto leader = co_await read_leader(deadline);
-    if (!leader) co_return tl::unexpected(leader.error());
+    if (!leader) co_return std::unexpected(leader.error());
     const Lock lock = lock_of(*leader);
     // Patroni takes the lock and leaves our annotation as it is: the session alone does not say whose it is.
     const bool is_ours = lock.leader == me.text && (!session || lock.session == session->value);
@@ -252,9 +252,9 @@ AsyncResult<void> LeaseStore::give_back(MemberName me, std::optional<SessionToke
     if (place_.use_endpoints) fields.subsets = json::array();
     auto call = change_of(path(), fields, (*leader)->version);
     const auto answer = co_await client_->call(std::move(call), deadline);
-    if (!answer) co_return tl::unexpected(answer.error());
+    if (!answer) co_return std::unexpected(answer.error());
     if (answer->is_good()) co_return StoreResult<void>{};
-    if (!answer->is_overtaken() || Clock::now() >= deadline) co_return tl::unexpected(refusal_of(*answer));
+    if (!answer->is_overtaken() || Clock::now() >= deadline) co_return std::unexpected(refusal_of(*answer));
   }
 }
 

@@ -101,16 +101,16 @@ AsyncResult<void> Signpost::show(Sign sign) {
 AsyncResult<Object> Signpost::read_own_pod(Deadline deadline) {
   Call look{.path = place_.own_pod_path()};
   const auto read = co_await client_->call(std::move(look), deadline);
-  if (!read) co_return tl::unexpected(read.error());
+  if (!read) co_return std::unexpected(read.error());
   auto pod = read->is_good() ? object_in(read->body) : std::nullopt;
-  if (!pod) co_return tl::unexpected(refusal_of(*read));
+  if (!pod) co_return std::unexpected(refusal_of(*read));
   co_return std::move(*pod);
 }
 
 AsyncResult<bool> Signpost::write(Call change, Deadline deadline) {
   const auto answer = co_await client_->call(std::move(change), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
-  if (!answer->is_good() && !answer->is_overtaken()) co_return tl::unexpected(refusal_of(*answer));
+  if (!answer) co_return std::unexpected(answer.error());
+  if (!answer->is_good() && !answer->is_overtaken()) co_return std::unexpected(refusal_of(*answer));
   co_return answer->is_good();
 }
 
@@ -119,11 +119,11 @@ AsyncResult<void> Signpost::label_own_pod(boost::json::object labels, Deadline d
   const Fields fields{.labels = std::move(labels)};
   while (true) {
     const auto pod = co_await read_own_pod(deadline);
-    if (!pod) co_return tl::unexpected(pod.error());
+    if (!pod) co_return std::unexpected(pod.error());
     if (has_labels(*pod, fields.labels)) co_return StoreResult<void>{};
     auto change = change_of(place_.own_pod_path(), fields, pod->version);
     const auto written = co_await write(std::move(change), deadline);
-    if (!written) co_return tl::unexpected(written.error());
+    if (!written) co_return std::unexpected(written.error());
     if (*written) co_return StoreResult<void>{};
   }
 }
@@ -135,11 +135,11 @@ AsyncResult<void> Signpost::take_role_from(std::string name, Deadline deadline) 
   const std::string path = place_.path(Kind::kPods, name);
   while (leads_()) {
     const auto pod = co_await client_->read_object(path, deadline);
-    if (!pod) co_return tl::unexpected(pod.error());
+    if (!pod) co_return std::unexpected(pod.error());
     if (!*pod || !claims_to_lead(**pod, place_) || !leads_()) break;
     auto change = change_of(path, nobody, (*pod)->version);
     const auto written = co_await write(std::move(change), deadline);
-    if (!written) co_return tl::unexpected(written.error());
+    if (!written) co_return std::unexpected(written.error());
     if (*written) break;
   }
   co_return StoreResult<void>{};
@@ -149,19 +149,19 @@ AsyncResult<void> Signpost::take_role_from(std::string name, Deadline deadline) 
 AsyncResult<void> Signpost::lead_endpoints_here(Deadline deadline) {
   if (!place_.use_endpoints) co_return StoreResult<void>{};
   const auto pod = co_await read_own_pod(deadline);
-  if (!pod) co_return tl::unexpected(pod.error());
+  if (!pod) co_return std::unexpected(pod.error());
   const Fields here{.subsets = subsets_of(*pod, place_)};
   const std::string path = place_.path(Kind::kObjects, place_.scope);
   while (leads_()) {
     Call look{.path = path};
     const auto read = co_await client_->call(std::move(look), deadline);
-    if (!read) co_return tl::unexpected(read.error());
+    if (!read) co_return std::unexpected(read.error());
     const auto seen = read->is_good() ? object_in(read->body) : std::nullopt;
-    if (!seen && read->status != 404) co_return tl::unexpected(refusal_of(*read));
+    if (!seen && read->status != 404) co_return std::unexpected(refusal_of(*read));
     auto change = seen ? change_of(path, here, seen->version)
                        : creation_of(place_.path(Kind::kObjects), place_.scope, place_, here);
     const auto written = co_await write(std::move(change), deadline);
-    if (!written) co_return tl::unexpected(written.error());
+    if (!written) co_return std::unexpected(written.error());
     if (*written) co_return StoreResult<void>{};
   }
   co_return StoreResult<void>{};

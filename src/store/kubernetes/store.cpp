@@ -55,7 +55,7 @@ RecordStore::Rehearsed Store::rehearse_write(Milliseconds timeout) {
   const Fields nothing;
   auto call = change_of(place_.path(Kind::kObjects, names_.leader) + "?dryRun=All", nothing, 0);
   const auto answer = co_await client_->call(std::move(call), Clock::now() + timeout);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   co_return StoreResult<void>();
 }
 
@@ -64,8 +64,8 @@ AsyncResult<void> Store::delete_cluster(Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   Call call{.method = "DELETE", .path = place_.list_path(Kind::kObjects)};
   const auto answer = co_await client_->call(std::move(call), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
-  if (!answer->is_good()) co_return tl::unexpected(refusal_of(*answer));
+  if (!answer) co_return std::unexpected(answer.error());
+  if (!answer->is_good()) co_return std::unexpected(refusal_of(*answer));
   const auto read_again = co_await watcher_->read(deadline);
   co_return after_deletion(read_again);
 }
@@ -84,13 +84,13 @@ RecordStore::Written Store::make(Change change, Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   if (!watcher_->cache().is_loaded()) {
     const auto read = co_await watcher_->read(deadline);
-    if (!read) co_return tl::unexpected(read.error());
+    if (!read) co_return std::unexpected(read.error());
   }
   // A restarted agent may write before its first renewal has taken up the session of the lock.
   const auto lock = watcher_->cache().record(layout::kLeader);
   const bool is_known =
       change.session == 0 || node_->sessions.find({change.session}) || (lock && lock->session == change.session);
-  if (!is_known) co_return tl::unexpected(session_has_ended());
+  if (!is_known) co_return std::unexpected(session_has_ended());
   if (layout::member_of(change.name)) co_return co_await write_member(std::move(change), deadline);
   if (change.led_by) co_return co_await write_as_leader(std::move(change), deadline);
   co_return co_await write_object(std::move(change), deadline);
@@ -139,14 +139,14 @@ RecordStore::Written Store::write_member(Change change, Deadline deadline) {
   fields.annotations[kSession] = std::to_string(change.session);
   auto call = change_of(place_.path(Kind::kPods, pod), fields, 0);
   const auto answer = co_await client_->call(std::move(call), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   if (answer->status == 404) {
     const std::string what =
         fmt::format("there is no Pod {} in namespace {}: a member has the name of its Pod", pod, place_.name_space);
     client_->tell(what);
     co_return failed(StoreFailure::kRejected, what);
   }
-  if (!answer->is_good()) co_return tl::unexpected(refusal_of(*answer));
+  if (!answer->is_good()) co_return std::unexpected(refusal_of(*answer));
   const auto written = object_in(answer->body);
   for (const auto& [label, value] : place_.all_labels()) {
     if (!written || has_labels(*written, {{label, value}})) continue;
@@ -167,15 +167,15 @@ RecordStore::Written Store::write_as_leader(Change change, Deadline deadline) {
   for (int attempt = 0;; ++attempt) {
     auto call = guarded_change_of(path, expected, fields_of(change));
     const auto answer = co_await client_->call(std::move(call), deadline);
-    if (!answer) co_return tl::unexpected(answer.error());
+    if (!answer) co_return std::unexpected(answer.error());
     if (answer->is_good()) co_return took_effect(Kind::kObjects, change, answer->body);
     may_be_ours = may_be_ours || answer->was_repeated;
     const auto leader = co_await watcher_->read_object(Kind::kObjects, names_.leader, deadline);
-    if (!leader) co_return tl::unexpected(leader.error());
+    if (!leader) co_return std::unexpected(leader.error());
     watcher_->tell();
     const bool leads = *leader && lock_in(**leader).leader == change.led_by->text;
     if (!leads) co_return did_not(change, may_be_ours);
-    if (attempt > 0) co_return tl::unexpected(refusal_of(*answer));
+    if (attempt > 0) co_return std::unexpected(refusal_of(*answer));
   }
 }
 
@@ -196,7 +196,7 @@ RecordStore::Written Store::write_object(Change change, Deadline deadline) {
     if (holds) {
       StoreResult<bool> free = true;
       if (is_claim) free = co_await begin_bootstrap(seen, session, deadline);
-      if (!free) co_return tl::unexpected(free.error());
+      if (!free) co_return std::unexpected(free.error());
       if (!*free) co_return did_not(change, may_be_ours);
       Fields fields = fields_of(change);
       if (name == names_.sync && seen) fields.annotations[kReplaces] = std::to_string(seen->version);
@@ -204,13 +204,13 @@ RecordStore::Written Store::write_object(Change change, Deadline deadline) {
       auto call = seen ? change_of(place_.path(Kind::kObjects, name), fields, change.expected ? seen->version : 0)
                        : creation_of(place_.path(Kind::kObjects), name, place_, fields);
       const auto answer = co_await client_->call(std::move(call), deadline);
-      if (!answer) co_return tl::unexpected(answer.error());
+      if (!answer) co_return std::unexpected(answer.error());
       if (answer->is_good()) co_return took_effect(Kind::kObjects, change, answer->body);
       may_be_ours = may_be_ours || answer->was_repeated;
-      if (!answer->is_overtaken()) co_return tl::unexpected(refusal_of(*answer));
+      if (!answer->is_overtaken()) co_return std::unexpected(refusal_of(*answer));
     }
     const auto now = co_await watcher_->read_object(Kind::kObjects, name, deadline);
-    if (!now) co_return tl::unexpected(unknown_if(may_be_ours, now.error()));
+    if (!now) co_return std::unexpected(unknown_if(may_be_ours, now.error()));
     is_fresh = true;
     watcher_->tell();
   }
@@ -223,7 +223,7 @@ AsyncResult<bool> Store::begin_bootstrap(std::optional<Object> config, SessionTo
   const auto begun = config ? bootstrap_in(*config) : std::nullopt;
   if (begun) {
     const auto pod = co_await watcher_->read_object(Kind::kPods, begun->pod, deadline);
-    if (!pod) co_return tl::unexpected(pod.error());
+    if (!pod) co_return std::unexpected(pod.error());
     watcher_->tell();
     const auto* alive = *pod ? (*pod)->annotation(kSession) : nullptr;
     if (alive && number_in(*alive) == begun->session) co_return false;
@@ -231,8 +231,8 @@ AsyncResult<bool> Store::begin_bootstrap(std::optional<Object> config, SessionTo
   const Fields fields{.annotations = {{kSession, std::to_string(session.value)}}};
   auto call = change_of(place_.own_pod_path(), fields, 0);
   const auto answer = co_await client_->call(std::move(call), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
-  if (!answer->is_good()) co_return tl::unexpected(refusal_of(*answer));
+  if (!answer) co_return std::unexpected(answer.error());
+  if (!answer->is_good()) co_return std::unexpected(refusal_of(*answer));
   if (const auto own = object_in(answer->body)) watcher_->cache().saw(Kind::kPods, *own);
   co_return true;
 }

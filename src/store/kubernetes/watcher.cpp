@@ -135,7 +135,7 @@ AsyncResult<void> Watcher::list(Kind kind, Deadline deadline) {
   const std::int64_t known = cache_.complete_to(kind);
   Call call{.path = place_.list_path(kind)};
   const auto answer = co_await client_->call(std::move(call), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   const auto listed = answer->is_good() ? list_in(answer->body) : std::nullopt;
   if (!listed) {
     const std::string what = fmt::format("{}: {} ({})", place_.path(kind), message_in(answer->body), answer->status);
@@ -151,8 +151,8 @@ AsyncResult<ClusterPtr> Watcher::read(Deadline deadline) {
   auto reading_pods = list(Kind::kPods, deadline);
   auto reading_objects = list(Kind::kObjects, deadline);
   const auto [pods, objects] = co_await (std::move(reading_pods) && std::move(reading_objects));
-  if (!objects) co_return tl::unexpected(objects.error());
-  if (!pods) co_return tl::unexpected(pods.error());
+  if (!objects) co_return std::unexpected(objects.error());
+  if (!pods) co_return std::unexpected(pods.error());
   cache_.judge_lock();
   tell();
   snapshot_ = cache_.snapshot();

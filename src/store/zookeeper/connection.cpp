@@ -54,10 +54,10 @@ asio::awaitable<net::NetResult<Greeting>> Connection::greet(Greeting mine) {
   error_code code;
   co_await asio::async_write(*stream_, asio::buffer(frame), asio::redirect_error(asio::use_awaitable, code));
   code = co_await read_frame(frame);  // also when that failed: a server that refuses us has said why
-  if (code) co_return tl::unexpected(net::net_error("greeting ZooKeeper at " + server_, code));
+  if (code) co_return std::unexpected(net::net_error("greeting ZooKeeper at " + server_, code));
   auto theirs = greeting_in(frame);
   if (theirs) co_return std::move(*theirs);
-  co_return tl::unexpected(
+  co_return std::unexpected(
       NetError{.failure = NetFailure::kProtocol, .what = server_ + " does not answer as a ZooKeeper"});
 }
 

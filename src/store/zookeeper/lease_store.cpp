@@ -96,7 +96,7 @@ AsyncResult<SessionGrant> LeaseStore::open_session(Milliseconds ttl, Millisecond
   const auto ticket = co_await session->opened(Clock::now() + timeout);
   if (!ticket) {
     session->stop();
-    co_return tl::unexpected(ticket.error());
+    co_return std::unexpected(ticket.error());
   }
   const SessionToken token{ticket->session};
   open_[token] = session;
@@ -111,26 +111,26 @@ AsyncResult<SessionGrant> LeaseStore::renew(SessionToken token, MemberName me, b
   const auto leader = co_await session->renew(leader_, deadline);
   if (!leader) {
     if (leader.error().failure == StoreFailure::kLost) forget(token);
-    co_return tl::unexpected(leader.error());
+    co_return std::unexpected(leader.error());
   }
   const auto ticket = co_await session->opened(deadline);
-  if (!ticket) co_return tl::unexpected(ticket.error());
+  if (!ticket) co_return std::unexpected(ticket.error());
   const SessionGrant grant{.session = token, .ttl_granted = ticket->timeout / 2};
   if (!holding) co_return grant;
 
   const std::string holder = holder_of(*leader);
-  if (holder.empty() || holder != me.text) co_return tl::unexpected(lost_to(holder));
+  if (holder.empty() || holder != me.text) co_return std::unexpected(lost_to(holder));
   if ((*leader)->stat.owner == token.value) co_return grant;
   // Our name under another session: one of ours, from before a restart or a change of ttl.
   const auto bound = co_await bind_own(session, std::move(me), deadline);
   if (bound) co_return grant;
-  co_return tl::unexpected(while_rebinding(bound.error()));
+  co_return std::unexpected(while_rebinding(bound.error()));
 }
 
 AsyncResult<void> LeaseStore::close_session(SessionToken token, Milliseconds timeout) {
   const auto session = session_of(token);
   const auto closed = co_await session->call(zookeeper::close_session(), Clock::now() + timeout);
-  if (!closed && closed.error().failure != StoreFailure::kLost) co_return tl::unexpected(closed.error());
+  if (!closed && closed.error().failure != StoreFailure::kLost) co_return std::unexpected(closed.error());
   forget(token);
   co_return StoreResult<void>{};
 }
@@ -140,10 +140,10 @@ AsyncResult<void> LeaseStore::close_session(SessionToken token, Milliseconds tim
 AsyncResult<std::optional<Node>> LeaseStore::read_node(std::shared_ptr<Session> session, std::string path,
                                                        Deadline deadline) {
   const auto answer = co_await session->call(get_data(path), deadline);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   if (answer->code == Code::kNoNode) co_return std::nullopt;
   auto node = node_in(answer->record);
-  if (answer->code != Code::kDone || !node) co_return tl::unexpected(error_of(answer->code, "reading " + path));
+  if (answer->code != Code::kDone || !node) co_return std::unexpected(error_of(answer->code, "reading " + path));
   co_return std::move(node);
 }
 
@@ -155,7 +155,7 @@ AsyncResult<void> LeaseStore::add_guard(std::shared_ptr<Session> session, Multi&
   if (!wanted) co_return StoreResult<void>{};
   const std::string path = prefix_ + name;
   const auto node = co_await read_node(session, path, deadline);
-  if (!node) co_return tl::unexpected(node.error());
+  if (!node) co_return std::unexpected(node.error());
   const bool is_there = *node && Watcher::is_record(name, **node);
   const std::int64_t revision = is_there ? (*node)->stat.modified : 0;
   if (revision != wanted->value)
@@ -182,37 +182,37 @@ AsyncResult<Revision> LeaseStore::acquire(SessionToken token, MemberName me, mod
     if (guards.sync_revision || guards.failover_revision) {
       // The server that answers the next questions may lag behind; after this it does not.
       const auto caught_up = co_await session->call(sync(leader_), deadline);
-      if (!caught_up) co_return tl::unexpected(caught_up.error());
+      if (!caught_up) co_return std::unexpected(caught_up.error());
     }
     auto guarded = co_await add_guard(session, operations, std::string(layout::kSync), guards.sync_revision, deadline);
     if (guarded)
       guarded =
           co_await add_guard(session, operations, std::string(layout::kFailover), guards.failover_revision, deadline);
-    if (!guarded) co_return tl::unexpected(guarded.error());
+    if (!guarded) co_return std::unexpected(guarded.error());
     operations.create(leader_, me.text, session->access(), Lifetime::kSession).set(leader_, me.text);
 
     const auto taken = co_await session->commit(std::move(operations), deadline);
-    if (!taken) co_return tl::unexpected(taken.error());
+    if (!taken) co_return std::unexpected(taken.error());
     const Code code = taken->outcome.code;
     if (code == Code::kDone && taken->outcome.stat) co_return Revision{taken->outcome.stat->modified};
     if (code == Code::kNoNode && !has_parents) {
       has_parents = true;
       const auto made = co_await make_nodes_above(session, leader_, deadline);
-      if (!made) co_return tl::unexpected(made.error());
+      if (!made) co_return std::unexpected(made.error());
       continue;
     }
     const StoreError error = error_of(code, "creating " + leader_);
-    if (error.failure != StoreFailure::kConflict) co_return tl::unexpected(error);
+    if (error.failure != StoreFailure::kConflict) co_return std::unexpected(error);
     const auto leader = co_await read_node(session, leader_, deadline);
-    if (!leader) co_return tl::unexpected(unknown_if(taken->was_repeated, leader.error()));
+    if (!leader) co_return std::unexpected(unknown_if(taken->was_repeated, leader.error()));
     if (!*leader) co_return failed(StoreFailure::kConflict, "/sync or /failover changed meanwhile");
     if ((*leader)->value == me.text && (*leader)->stat.owner == token.value)
       co_return Revision{(*leader)->stat.modified};
     if ((*leader)->value == me.text) co_return co_await bind_own(session, std::move(me), deadline);
-    if (!(*leader)->value.empty()) co_return tl::unexpected(held_by(holder_of(*leader)));
+    if (!(*leader)->value.empty()) co_return std::unexpected(held_by(holder_of(*leader)));
     // Somebody emptied it by hand. It goes, and whoever is first takes the key.
     const auto cleared = co_await replace(session, me, is_empty, false, deadline);
-    if (!cleared) co_return tl::unexpected(cleared.error());
+    if (!cleared) co_return std::unexpected(cleared.error());
   }
 }
 
@@ -230,11 +230,11 @@ AsyncResult<std::optional<Revision>> LeaseStore::replace(std::shared_ptr<Session
   while (true) {
     const auto first =
         co_await session->commit(Multi().create(turn, "", access, Lifetime::kSessionNumbered), deadline, leader_);
-    if (!first) co_return tl::unexpected(first.error());
+    if (!first) co_return std::unexpected(first.error());
     if (first->outcome.code == Code::kNoNode) co_return std::nullopt;
     const auto number = number_of(first->outcome.created);
     if (first->outcome.code != Code::kDone || !number)
-      co_return tl::unexpected(error_of(first->outcome.code, "creating " + turn));
+      co_return std::unexpected(error_of(first->outcome.code, "creating " + turn));
     const auto& leader = first->seen;
 
     const std::string ours = numbered(turn, *number);
@@ -248,17 +248,17 @@ AsyncResult<std::optional<Revision>> LeaseStore::replace(std::shared_ptr<Session
     const auto guarded = co_await add_guard(session, operations, std::string(layout::kSync), sync, deadline);
     if (!guarded) {
       remove_unawaited(*session, ours);
-      co_return tl::unexpected(guarded.error());
+      co_return std::unexpected(guarded.error());
     }
     operations.create(turn, "", access, Lifetime::kSessionNumbered).remove(numbered(turn, *number + 1)).remove(ours);
     operations.remove(leader_, leader->stat.version);
     if (by_ours) operations.create(leader_, me.text, access, Lifetime::kSession).set(leader_, me.text);
     const auto replaced = co_await session->commit(std::move(operations), deadline);
-    if (!replaced) co_return tl::unexpected(replaced.error());
+    if (!replaced) co_return std::unexpected(replaced.error());
     if (replaced->outcome.code == Code::kDone)
       co_return Revision{replaced->outcome.stat ? replaced->outcome.stat->modified : replaced->zxid};
     const StoreError error = error_of(replaced->outcome.code, "replacing " + leader_);
-    if (error.failure != StoreFailure::kConflict) co_return tl::unexpected(error);
+    if (error.failure != StoreFailure::kConflict) co_return std::unexpected(error);
     remove_unawaited(*session, ours);
   }
 }
@@ -271,23 +271,23 @@ AsyncResult<Revision> LeaseStore::take_from_fenced(std::shared_ptr<Session> sess
   // The guard of an absent record creates a node, which would use up the turn's number.
   if (guards.sync_revision && guards.sync_revision->absent()) guards.sync_revision.reset();
   const auto taken = co_await replace(session, me, is_that_key, true, deadline, guards.sync_revision);
-  if (!taken) co_return tl::unexpected(taken.error());
+  if (!taken) co_return std::unexpected(taken.error());
   if (*taken) co_return **taken;
   co_return failed(StoreFailure::kConflict, "the leader key was written meanwhile");
 }
 
 AsyncResult<Revision> LeaseStore::bind_own(std::shared_ptr<Session> session, MemberName me, Deadline deadline) {
   const auto bound = co_await replace(session, me, is_ours, true, deadline);
-  if (!bound) co_return tl::unexpected(bound.error());
+  if (!bound) co_return std::unexpected(bound.error());
   if (*bound) co_return **bound;
   const auto leader = co_await read_node(session, leader_, deadline);
-  if (!leader) co_return tl::unexpected(leader.error());
-  co_return tl::unexpected(held_by(holder_of(*leader)));
+  if (!leader) co_return std::unexpected(leader.error());
+  co_return std::unexpected(held_by(holder_of(*leader)));
 }
 
 AsyncResult<void> LeaseStore::release(MemberName me, Milliseconds timeout) {
   const auto released = co_await replace(any_session(), std::move(me), is_ours, false, Clock::now() + timeout);
-  if (!released) co_return tl::unexpected(released.error());
+  if (!released) co_return std::unexpected(released.error());
   co_return StoreResult<void>{};
 }
 

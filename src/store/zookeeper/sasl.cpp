@@ -43,7 +43,7 @@ model::Result<SaslLibrary> load_sasl_library() {
       find(library.dispose, "sasl_dispose") && find(library.errstring, "sasl_errstring") &&
       find(library.errdetail, "sasl_errdetail"))
     return library;
-  return tl::unexpected(std::string(::dlerror()));
+  return std::unexpected(std::string(::dlerror()));
 }
 
 // Gives the same answer at every call. The error is the loader's.
@@ -76,7 +76,7 @@ int keep_out_of_syslog(void*, int, const char*) {
   return SASL_OK;
 }
 
-tl::unexpected<StoreError> sasl_failure(StoreFailure failure, std::string_view why) {
+std::unexpected<StoreError> sasl_failure(StoreFailure failure, std::string_view why) {
   return failed(failure, fmt::format("logging in with SASL: {}", why));
 }
 
@@ -178,13 +178,13 @@ SaslLogin::~SaslLogin() = default;
 
 model::Result<std::shared_ptr<SaslLogin>> SaslLogin::make(const std::string& credential) {
   const auto colon = credential.find(':');
-  if (colon == 0 || colon == std::string::npos) return tl::unexpected(std::string("expected USER:PASSWORD"));
-  if (!sasl_library()) return tl::unexpected("Cyrus SASL is not installed: " + sasl_library().error());
+  if (colon == 0 || colon == std::string::npos) return std::unexpected(std::string("expected USER:PASSWORD"));
+  if (!sasl_library()) return std::unexpected("Cyrus SASL is not installed: " + sasl_library().error());
   static const int started = start_sasl_library();
   auto login = std::make_shared<SaslLogin>(credential.substr(0, colon), credential.substr(colon + 1));
   const int code = started == SASL_OK ? login->contexts_->fill_to(Contexts::kSessionsOfANode) : started;
   if (code == SASL_OK) return login;
-  return tl::unexpected(fmt::format(
+  return std::unexpected(fmt::format(
       "Cyrus SASL cannot do DIGEST-MD5 ({}): install its modules, on Debian libsasl2-modules, on RHEL cyrus-sasl-md5",
       sasl_library()->errstring(code, nullptr, nullptr)));
 }
@@ -199,11 +199,11 @@ AsyncResult<void> SaslLogin::log_in(std::shared_ptr<Connection> connection) {
     Request request = sasl_step(token);
     const auto answer = co_await connection->exchange(std::move(request));
     if (!answer) co_return sasl_failure(kUnreachable, "ZooKeeper has closed the connection");
-    if (answer->code != Code::kDone) co_return tl::unexpected(error_of(answer->code, "logging in with SASL"));
+    if (answer->code != Code::kDone) co_return std::unexpected(error_of(answer->code, "logging in with SASL"));
     token = sasl_token_in(answer->record).value_or("");
     if (token.empty() && is_first)
       co_return sasl_failure(kRejected, "ZooKeeper offers no DIGEST-MD5: see the section Server of its JAAS file");
-    if (token.empty()) co_return tl::unexpected(error_of(Code::kAuthFailed, "logging in with SASL"));
+    if (token.empty()) co_return std::unexpected(error_of(Code::kAuthFailed, "logging in with SASL"));
     const int code = contexts_->step(context.get(), token);
     if (code == SASL_OK) co_return StoreResult<void>();
     if (code != SASL_CONTINUE) co_return sasl_failure(kRejected, sasl_library()->errdetail(context.get()));

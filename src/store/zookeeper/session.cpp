@@ -317,10 +317,10 @@ AsyncResult<Answer> Session::call(Request request, Deadline deadline) {
   bool may_be_done = false;
   while (true) {
     while (!connection_ && !is_stopped_ && !has_ended_ && Clock::now() < deadline) co_await wait_for_change(deadline);
-    if (has_ended_) co_return tl::unexpected(session_has_ended());
+    if (has_ended_) co_return std::unexpected(session_has_ended());
     const auto left = time_left(deadline);
     if (!connection_ || !connection_->is_open() || left <= 0ms) {
-      if (left <= 0ms || is_stopped_) co_return tl::unexpected(unreachable(may_be_done));
+      if (left <= 0ms || is_stopped_) co_return std::unexpected(unreachable(may_be_done));
       co_await wait_for_change(deadline);  // until the closed connection has been dropped
       continue;
     }
@@ -330,7 +330,7 @@ AsyncResult<Answer> Session::call(Request request, Deadline deadline) {
       ended();
     } else if (answer && answer->code == Code::kThrottled) {
       StoreError error = unknown_if(may_be_done, error_of(answer->code, "giving up"));
-      if (Clock::now() + kRestWhenThrottled >= deadline) co_return tl::unexpected(std::move(error));
+      if (Clock::now() + kRestWhenThrottled >= deadline) co_return std::unexpected(std::move(error));
       co_await wait_for_change(Clock::now() + kRestWhenThrottled);
     } else if (answer) {
       answer->was_repeated = may_be_done;
@@ -348,7 +348,7 @@ AsyncResult<Session::Committed> Session::commit(Multi operations, Deadline deadl
   Committed committed;
   while (true) {
     auto answer = co_await call(request, deadline);
-    if (!answer) co_return tl::unexpected(answer.error());
+    if (!answer) co_return std::unexpected(answer.error());
     committed.was_repeated = committed.was_repeated || answer->was_repeated;
     committed.zxid = answer->zxid;
     auto outcome = answer->code == Code::kDone ? outcome_in(answer->record) : Outcome{.code = answer->code};
@@ -362,7 +362,7 @@ AsyncResult<Session::Committed> Session::commit(Multi operations, Deadline deadl
     if (then_read.empty() || answer->read_code == Code::kNoNode) co_return committed;
     committed.seen = node_in(answer->read_record);
     if (answer->read_code == Code::kDone && committed.seen) co_return committed;
-    co_return tl::unexpected(error_of(answer->read_code, "reading " + then_read));
+    co_return std::unexpected(error_of(answer->read_code, "reading " + then_read));
   }
 }
 
@@ -373,7 +373,7 @@ AsyncResult<Session::Committed> Session::reach_leader(std::string path, Deadline
   // own.
   const Code code = committed->outcome.code;
   if (code == Code::kDone || code == Code::kNoNode) co_return committed;
-  co_return tl::unexpected(error_of(code, "reading " + path));
+  co_return std::unexpected(error_of(code, "reading " + path));
 }
 
 // ---- how long a session lasts --------------------------------------------------------------------------------------
@@ -418,7 +418,7 @@ AsyncResult<std::optional<Node>> Session::renew(std::string path, Deadline deadl
   if (connection_ && !is_known_to_the_leader(net::boot_time()))
     connection_->close("the session is taken to a new connection");
   auto committed = co_await reach_leader(path, deadline, path);
-  if (!committed) co_return tl::unexpected(while_renewing(committed.error()));
+  if (!committed) co_return std::unexpected(while_renewing(committed.error()));
   echo();
   co_return std::move(committed->seen);
 }
@@ -427,8 +427,8 @@ AsyncResult<Ticket> Session::opened(Deadline deadline) {
   const auto self = shared_from_this();
   const NeedsConnection need(*this);
   while (!connection_ && !is_stopped_ && !has_ended_ && Clock::now() < deadline) co_await wait_for_change(deadline);
-  if (has_ended_) co_return tl::unexpected(session_has_ended());
-  if (!connection_) co_return tl::unexpected(unreachable(false));
+  if (has_ended_) co_return std::unexpected(session_has_ended());
+  if (!connection_) co_return std::unexpected(unreachable(false));
   co_return ticket_;
 }
 

@@ -23,11 +23,11 @@ AsyncResult<void> make_nodes_above(std::shared_ptr<Session> session, std::string
     const std::string node = path.substr(0, slash);
     const auto made =
         co_await session->commit(Multi().create(node, "", session->access(), Lifetime::kPermanent), deadline);
-    if (!made) co_return tl::unexpected(made.error());
+    if (!made) co_return std::unexpected(made.error());
     const Code code = made->outcome.code;
     // The chroot may belong to somebody who lets us write below it only.
     const bool may_exist = code == Code::kNodeExists || code == Code::kNoAuth;
-    if (code != Code::kDone && !may_exist) co_return tl::unexpected(error_of(code, "creating " + node));
+    if (code != Code::kDone && !may_exist) co_return std::unexpected(error_of(code, "creating " + node));
   }
   co_return StoreResult<void>{};
 }
@@ -53,9 +53,9 @@ RecordStore::Rehearsed Store::rehearse_write(Milliseconds timeout) {
   Multi operations;
   operations.create(node, "nobody", session_->access(), Lifetime::kSession).check(node, 1);
   const auto answer = co_await session_->commit(std::move(operations), Clock::now() + timeout);
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   const StoreError error = error_of(answer->outcome.code, "creating a node in " + prefix_);
-  if (error.failure != StoreFailure::kConflict) co_return tl::unexpected(error);
+  if (error.failure != StoreFailure::kConflict) co_return std::unexpected(error);
   co_return StoreResult<void>();
 }
 
@@ -128,7 +128,7 @@ RecordStore::Written Store::make(Change change, Milliseconds timeout) {
     // What we know may be old, or nothing yet.
     if (attempt > 0 || !watcher_->view().is_loaded() || !may_be_made(change)) {
       const auto read = co_await watcher_->read(deadline);
-      if (!read) co_return tl::unexpected(unknown_if(may_be_ours, read.error()));
+      if (!read) co_return std::unexpected(unknown_if(may_be_ours, read.error()));
       if (!may_be_made(change)) {
         const Found found{known(change.name), known(layout::kLeader), watcher_->view().complete_to()};
         co_return not_made(change, found, may_be_ours);
@@ -136,10 +136,10 @@ RecordStore::Written Store::make(Change change, Milliseconds timeout) {
     }
     if (!change.value && !known(change.name)) co_return Revision{watcher_->view().complete_to()};
     const auto session = session_for(change);
-    if (!session) co_return tl::unexpected(session_has_ended());
+    if (!session) co_return std::unexpected(session_has_ended());
     auto operations = operations_for(change);
     const auto committed = co_await commit(session, std::move(operations), deadline);
-    if (!committed) co_return tl::unexpected(committed.error());
+    if (!committed) co_return std::unexpected(committed.error());
     may_be_ours = may_be_ours || committed->was_repeated;
     const Code code = committed->outcome.code;
     if (code == Code::kDone && committed->outcome.stat) co_return took_effect(change, *committed->outcome.stat);
@@ -148,11 +148,11 @@ RecordStore::Written Store::make(Change change, Milliseconds timeout) {
       co_return after_removal(change, read);
     }
     const StoreError error = error_of(code, "writing " + key(change.name));
-    if (error.failure != StoreFailure::kConflict) co_return tl::unexpected(error);
+    if (error.failure != StoreFailure::kConflict) co_return std::unexpected(error);
     if (code != Code::kNoNode) continue;
     for (const auto& path : {key(change.name), key(change.legacy_optime ? layout::kLegacyOptime : change.name)}) {
       const auto made = co_await make_nodes_above(session_, path, deadline);
-      if (!made) co_return tl::unexpected(made.error());
+      if (!made) co_return std::unexpected(made.error());
     }
   }
   co_return failed(StoreFailure::kConflict, key(change.name) + " is written by others all the time");
@@ -174,11 +174,11 @@ AsyncResult<std::vector<std::string>> Store::below(std::string path, Deadline de
   std::vector<std::string> found{std::move(path)};
   for (std::size_t next = 0; next < found.size(); ++next) {
     const auto answer = co_await session_->call(get_children(found[next]), deadline);
-    if (!answer) co_return tl::unexpected(answer.error());
+    if (!answer) co_return std::unexpected(answer.error());
     if (answer->code == Code::kNoNode) continue;
     const auto names = children_in(answer->record);
     if (answer->code != Code::kDone || !names)
-      co_return tl::unexpected(error_of(answer->code, "reading " + found[next]));
+      co_return std::unexpected(error_of(answer->code, "reading " + found[next]));
     const std::string parent = found[next] + "/";
     for (const auto& name : *names) found.push_back(parent + name);
   }
@@ -190,11 +190,11 @@ AsyncResult<void> Store::delete_cluster(Milliseconds timeout) {
   const std::string root = prefix_.substr(0, prefix_.size() - 1);
   while (true) {
     const auto agreed = co_await watcher_->read(deadline);
-    if (!agreed) co_return tl::unexpected(agreed.error());
+    if (!agreed) co_return std::unexpected(agreed.error());
     auto left = co_await below(root, deadline);
-    if (!left) co_return tl::unexpected(left.error());
+    if (!left) co_return std::unexpected(left.error());
     const auto is_there = co_await session_->call(exists(root, false), deadline);
-    if (!is_there) co_return tl::unexpected(is_there.error());
+    if (!is_there) co_return std::unexpected(is_there.error());
     if (is_there->code == Code::kNoNode) co_return StoreResult<void>{};
     while (!left->empty()) {
       Multi operations;
@@ -203,10 +203,10 @@ AsyncResult<void> Store::delete_cluster(Milliseconds timeout) {
         left->pop_back();
       }
       const auto removed = co_await session_->commit(std::move(operations), deadline);
-      if (!removed) co_return tl::unexpected(removed.error());
+      if (!removed) co_return std::unexpected(removed.error());
       const StoreError error = error_of(removed->outcome.code, "deleting " + root);
       if (removed->outcome.code == Code::kDone) continue;
-      if (error.failure != StoreFailure::kConflict) co_return tl::unexpected(error);
+      if (error.failure != StoreFailure::kConflict) co_return std::unexpected(error);
       break;  // somebody writes there still: look again
     }
   }

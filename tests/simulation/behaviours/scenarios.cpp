@@ -162,6 +162,7 @@ TEST_P(Behaviour, NeitherAStopNorACrashAcknowledgesACommitThatWaits) {
     EXPECT_TRUE(pg_->waits(commit));
     (*pg_.*end)(kA);
     EXPECT_FALSE(pg_->is_acknowledged(commit));
+    // NOLINTNEXTLINE(bugprone-compare-pointer-to-member-virtual-function): both are of the same class
     if (end != &Servers::crash_a_child) pg_->start_as_primary(kA);
     EXPECT_TRUE(pg_->has(kA, commit));
   }

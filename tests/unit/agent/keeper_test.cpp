@@ -77,26 +77,26 @@ struct ScriptedStore : ports::LeaseStore {
   asio::awaitable<StoreResult<SessionGrant>> open_session(Milliseconds ttl, Milliseconds) override {
     granted[++sessions] = ttl;
     co_await grant.pass();
-    if (failure) co_return tl::unexpected(StoreError{*failure, "as the test says"});
+    if (failure) co_return std::unexpected(StoreError{*failure, "as the test says"});
     co_return SessionGrant{.session = {sessions}, .ttl_granted = ttl};
   }
   asio::awaitable<StoreResult<SessionGrant>> renew(model::SessionToken session, model::MemberName, bool holding, Milliseconds) override {
     ++(holding ? held_renewals : renewals);
     co_await renewal.pass();
-    if (session.value <= forgotten) co_return tl::unexpected(StoreError{StoreFailure::kLost, "requested lease not found"});
-    if (failure) co_return tl::unexpected(StoreError{*failure, failure_text});
+    if (session.value <= forgotten) co_return std::unexpected(StoreError{StoreFailure::kLost, "requested lease not found"});
+    if (failure) co_return std::unexpected(StoreError{*failure, failure_text});
     co_return SessionGrant{.session = session, .ttl_granted = granted[session.value]};
   }
   asio::awaitable<StoreResult<model::Revision>> acquire(model::SessionToken, model::MemberName, model::AcquireLease guards, Milliseconds) override {
     acquisitions.push_back(guards);
-    if (acquisition_failure) co_return tl::unexpected(StoreError{*acquisition_failure, "as the test says"});
-    if (failure) co_return tl::unexpected(StoreError{*failure, "as the test says"});
+    if (acquisition_failure) co_return std::unexpected(StoreError{*acquisition_failure, "as the test says"});
+    if (failure) co_return std::unexpected(StoreError{*failure, "as the test says"});
     co_return model::Revision{7};
   }
   asio::awaitable<StoreResult<void>> release(model::MemberName, Milliseconds) override {
     ++releases;
     co_await release_gate.pass();
-    if (release_failure) co_return tl::unexpected(StoreError{*release_failure, "as the test says"});
+    if (release_failure) co_return std::unexpected(StoreError{*release_failure, "as the test says"});
     co_return StoreResult<void>();
   }
   asio::awaitable<StoreResult<void>> close_session(model::SessionToken session, Milliseconds) override {
@@ -121,7 +121,7 @@ struct RecordingGuardian : ports::Guardian {
   asio::awaitable<model::Result<void, ports::GuardianError>> arm(std::uint64_t, Milliseconds) override {
     valid_until_when_armed = valid_until;
     ++asked_to_arm;
-    if (!arms) co_return tl::unexpected(ports::GuardianError{"gone"});
+    if (!arms) co_return std::unexpected(ports::GuardianError{"gone"});
     co_return model::Result<void, ports::GuardianError>();
   }
   void stand_down(std::string) override { stood_down = true; }

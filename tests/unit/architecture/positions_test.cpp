@@ -41,8 +41,7 @@ TEST(Architecture, OnlySuccessionComparesThePositionOfAPeer) {
       continue;
     std::stringstream text;
     text << std::ifstream(entry.path()).rdbuf();
-    const bool sees_answers =
-        text.view().find("PeerStatus") != std::string::npos || text.view().find("seen.peers") != std::string::npos;
+    const bool sees_answers = text.view().contains("PeerStatus") || text.view().contains("seen.peers");
     if (!name.starts_with("rules/") && !name.starts_with("agent/") && !sees_answers) continue;
     ++files;
     for (std::string line; std::getline(text, line);) {

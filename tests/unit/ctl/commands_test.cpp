@@ -176,7 +176,7 @@ class Queries : public Commands {
   }
   std::vector<std::string> asked;
   std::map<std::string, std::string> last;
-  tl::expected<StatementAnswer, StatementFailure> outcome = StatementAnswer{
+  std::expected<StatementAnswer, StatementFailure> outcome = StatementAnswer{
       .columns = {"a", "b"}, .rows = {{1, nullptr}, {true, "x"}}, .tag = "SELECT 2"};
 };
 
@@ -212,10 +212,10 @@ TEST_F(Queries, CheckWhatTheServerIs) {
 }
 
 TEST_F(Queries, FailuresAreRowsForPatronisToolAndErrorsForOurs) {
-  outcome = tl::unexpected(StatementFailure{.at = StatementFailure::At::kStatement, .sqlstate = "42601", .what = "syntax error"});
+  outcome = std::unexpected(StatementFailure{.at = StatementFailure::At::kStatement, .sqlstate = "42601", .what = "syntax error"});
   EXPECT_EQ(desk.run({"query", "-c", "x"}), 0);
   EXPECT_THAT(desk.out, ::testing::EndsWith("\tERROR, SQLSTATE: 42601\n"));
-  outcome = tl::unexpected(StatementFailure{.what = "refused"});
+  outcome = std::unexpected(StatementFailure{.what = "refused"});
   EXPECT_EQ(desk.run({"query", "-c", "x", "-r", "replica"}), 0);
   EXPECT_THAT(desk.out, ::testing::EndsWith("\tNo connection to role 'replica' is available\n"));
   EXPECT_EQ(asked.size(), 2u);
@@ -861,7 +861,7 @@ TEST_F(Commands, WithoutAMajorityThisNodeExplains) {
   EXPECT_EQ(desk.run({"-k", "-c", file, "why-no-leader"}), 2) << desk.err;
   EXPECT_THAT(desk.out, HasSubstr("matriarch -c '" + file + "' -k store status"));
   desk.answer = [](const Call&) -> std::optional<net::HttpResponse> { return std::nullopt; };
-  desk.embedded.status = []() -> StoreAnswer<boost::json::value> { return tl::unexpected(std::string("no socket")); };
+  desk.embedded.status = []() -> StoreAnswer<boost::json::value> { return std::unexpected(std::string("no socket")); };
   EXPECT_EQ(desk.run({"why-no-leader"}), 3);
   EXPECT_EQ(desk.run({"why"}), 1);
 }

@@ -32,7 +32,7 @@ class FakeStore final : public ports::Store {
   bool connected() const override { return true; }
   void on_change(std::function<void()>) override {}
   asio::awaitable<StoreResult<std::shared_ptr<const model::Cluster>>> read(model::Milliseconds) override {
-    if (shelf_.failure) co_return tl::unexpected(*shelf_.failure);
+    if (shelf_.failure) co_return std::unexpected(*shelf_.failure);
     if (shelf_.on_read) shelf_.on_read();
     co_return std::make_shared<const model::Cluster>(shelf_.cluster);
   }
@@ -72,7 +72,7 @@ class FakeStore final : public ports::Store {
  private:
   Done note(std::string what) {
     shelf_.written.push_back(std::move(what));
-    if (conflict_) return tl::unexpected(ports::StoreError{ports::StoreFailure::kConflict, "changed"});
+    if (conflict_) return std::unexpected(ports::StoreError{ports::StoreFailure::kConflict, "changed"});
     return model::Revision{9};
   }
   Shelf& shelf_;
@@ -99,7 +99,7 @@ class Desk {
   int run(std::vector<std::string> arguments, const std::string& input = {}) {
     std::istringstream in(input);
     std::ostringstream to_out, to_err;
-    World world{.open_store = [this](asio::any_io_executor, const model::Settings& settings) -> tl::expected<std::unique_ptr<ports::Store>, std::string> {
+    World world{.open_store = [this](asio::any_io_executor, const model::Settings& settings) -> std::expected<std::unique_ptr<ports::Store>, std::string> {
                   opened = settings.scope;
                   auto store = std::make_unique<FakeStore>(shelf);
                   store->conflict_ = conflict;
@@ -124,7 +124,7 @@ class Desk {
     asio::awaitable<net::NetResult<net::HttpResponse>> call(Call call) override {
       desk_.calls.push_back(call.method + " " + call.api_url + " " + call.endpoint + (call.body.empty() ? "" : " " + call.body));
       auto response = desk_.answer(call);
-      if (!response) co_return tl::unexpected(desk_.failure);
+      if (!response) co_return std::unexpected(desk_.failure);
       co_return std::move(*response);
     }
 

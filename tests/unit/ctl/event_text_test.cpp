@@ -22,7 +22,7 @@ TEST(EventText, EveryKindThatIsRecordedHasASentence) {
   std::istringstream lines(document::sources_of(""));
   std::vector<MemberEvent> events;
   for (std::string line; std::getline(lines, line);) {
-    if (line.find("vent(\"") == std::string::npos && line.find("vent{\"") == std::string::npos) continue;
+    if (!line.contains("vent(\"") && !line.contains("vent{\"")) continue;
     for (const auto& kind : document::matches_in(line, R"x((?:[.>]event\(|RecordEvent\{)"(\w+)")x"))
       events.push_back(event_at("03:00:00", "a", kind));
   }

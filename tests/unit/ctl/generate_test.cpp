@@ -53,8 +53,8 @@ class Generate : public testing::Test {
   // One member leads, and one is fit to be read from.
   void answer_by_role() {
     desk.answer = [](const Call& call) {
-      const bool leads = call.api_url.find("192.0.2.11") != std::string::npos;
-      const bool reads = call.api_url.find("192.0.2.12") != std::string::npos;
+      const bool leads = call.api_url.contains("192.0.2.11");
+      const bool reads = call.api_url.contains("192.0.2.12");
       const bool is_so = call.endpoint == "primary" ? leads : reads;
       return net::HttpResponse{.status = is_so ? 200U : 503U};
     };
@@ -174,7 +174,7 @@ TEST_F(Generate, AFileKeepsItsOwnerItsModeAndItsLink) {
   ASSERT_EQ(::chmod(path.c_str(), 0640), 0);
   std::filesystem::create_symlink(path, link);
   made({"haproxy", "--output", link});
-  struct stat status {};
+  struct stat status{};
   ASSERT_EQ(::stat(path.c_str(), &status), 0);
   EXPECT_EQ(status.st_uid, owner);
   EXPECT_EQ(status.st_mode & ACCESSPERMS, 0640U);

@@ -53,7 +53,7 @@ class Json : public testing::Test {
   }
 
   Desk desk;
-  inline static tl::expected<StatementAnswer, StatementFailure> outcome;
+  inline static std::expected<StatementAnswer, StatementFailure> outcome;
 };
 
 // Each changes something, and asks nothing.
@@ -247,7 +247,7 @@ TEST_F(Json, QueriesGiveRowsOrAnError) {
   outcome = StatementAnswer{.columns = {}, .rows = {}, .tag = "INSERT 0 1"};
   EXPECT_EQ(desk.run({"query", "-c", "x", "--json"}), 0);
   EXPECT_EQ(desk.out, "[]\n");
-  outcome = tl::unexpected(StatementFailure{.what = "refused"});
+  outcome = std::unexpected(StatementFailure{.what = "refused"});
   desk.program = "patronictl";
   EXPECT_EQ(desk.run({"query", "-c", "x", "--json"}), 1);
   EXPECT_THAT(desk.out, HasSubstr(R"("error": "No connection is available")"));

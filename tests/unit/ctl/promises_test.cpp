@@ -62,10 +62,7 @@ TEST(Promises, AreStatedOnlyWhileTheirConditionsAreSeenToHold) {
   } const rows[] = {
       {"", [](Facts&) {}},
       {"consumers unknown, ways_in unknown", [](Facts& f) { member(f, "pg-c").live = {.error = "timed out"}; }},
-      {"",
-       [](Facts& f) {
-         member(f, "pg-c").live.troubles = {{model::TroubleKind::kDiskFull, "it is full"}};
-       }},
+      {"", [](Facts& f) { member(f, "pg-c").live.troubles = {{model::TroubleKind::kDiskFull, "it is full"}}; }},
       {"writes not kept",
        [](Facts& f) {
          member(f, "pg-a").live.troubles = {{model::TroubleKind::kFilesUnusable, "PostgreSQL cannot use base"}};

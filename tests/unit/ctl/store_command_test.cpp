@@ -25,12 +25,12 @@ class StoreCommand : public testing::Test {
     desk.embedded.add = note("add");
     desk.embedded.remove = note("remove");
     desk.embedded.restore = [this](const std::string& file, bool all_keys) { return note(all_keys ? "restore all" : "restore")(file); };
-    desk.embedded.check_snapshot = [this](const std::string&) -> StoreAnswer<void> { return trouble ? tl::unexpected(*trouble) : StoreAnswer<void>(); };
+    desk.embedded.check_snapshot = [this](const std::string&) -> StoreAnswer<void> { return trouble ? std::unexpected(*trouble) : StoreAnswer<void>(); };
     desk.embedded.snapshot = [this](const std::string& file) -> StoreAnswer<std::size_t> {
       done.push_back("snapshot " + file);
       return 42u;
     };
-    desk.embedded.check_recovery = [this]() -> StoreAnswer<void> { return trouble ? tl::unexpected(*trouble) : StoreAnswer<void>(); };
+    desk.embedded.check_recovery = [this]() -> StoreAnswer<void> { return trouble ? std::unexpected(*trouble) : StoreAnswer<void>(); };
     desk.embedded.objection_to_recovery = [this]() -> StoreAnswer<std::string> { return objection; };
     desk.embedded.recover = [this]() -> StoreAnswer<void> {
       done.push_back("recover");
@@ -39,7 +39,7 @@ class StoreCommand : public testing::Test {
   }
   std::function<StoreAnswer<void>(const std::string&)> note(const std::string& what) {
     return [this, what](const std::string& about) -> StoreAnswer<void> {
-      if (trouble) return tl::unexpected(*trouble);
+      if (trouble) return std::unexpected(*trouble);
       done.push_back(what + " " + about);
       return {};
     };

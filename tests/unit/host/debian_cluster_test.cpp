@@ -20,10 +20,9 @@ TEST(DebianCluster, UpgradedDataIsNoLongerListedForTheOldVersion) {
   for (const char* directory : {"etc/15/main", "etc/15/other", "upgraded", "untouched"})
     std::filesystem::create_directories(top / directory);
   std::ofstream(top / "etc/15/main/postgresql.conf") << "include 'postgresql.base.conf'\nport = 5432\n";
-  std::ofstream(top / "etc/15/main/postgresql.base.conf") << "data_directory = '" << top / "upgraded"
-                                                          << "'\t# ours\n";
-  std::ofstream(top / "etc/15/other/postgresql.conf") << "data_directory = '" << top / "untouched"
-                                                      << "'\nport = 5433\n";
+  std::ofstream(top / "etc/15/main/postgresql.base.conf") << "data_directory = '" << top / "upgraded" << "'\t# ours\n";
+  std::ofstream(top / "etc/15/other/postgresql.conf")
+      << "data_directory = '" << top / "untouched" << "'\nport = 5433\n";
   const auto listed = [&] {
     return output_of({"env", "PG_CLUSTER_CONF_ROOT=" + top / "etc", "pg_lsclusters"}).value();
   };

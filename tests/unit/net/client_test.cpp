@@ -68,7 +68,7 @@ TEST_F(Client, SendsAWellFormedRequest) {
 }
 
 TEST_F(Client, NamesHostAndPort) {
-  ask_for("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", false);
+  ASSERT_TRUE(ask_for("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", false));
   EXPECT_THAT(received, HasSubstr("Host: 127.0.0.1:" + std::to_string(server.port()) + "\r\n"));
 }
 

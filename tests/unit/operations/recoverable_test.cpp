@@ -64,6 +64,7 @@ TEST(Recoverable, TellsTheSizeOfSegmentsByTheirNames) {
 std::size_t kept_of(std::string_view daily, int keep, Retention retention = {}) {
   const model::WallTime now{days(100)};
   std::vector<Backup> backups;
+  backups.reserve(daily.size());
   for (std::size_t i = 0; i < daily.size(); ++i)
     backups.push_back({.type = daily[i] == 'd' ? "diff" : "full",
                        .ended = now - days(daily.size() - 1 - i),

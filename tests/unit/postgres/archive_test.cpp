@@ -110,6 +110,7 @@ TEST(Interruptible, TheShellMakesTheSameOfTheCommand) {
     EXPECT_TRUE(is_interruptible(RecoveryCommand::kRestore, wrapped));
     EXPECT_FALSE(is_interruptible(RecoveryCommand::kCleanup, wrapped));
     EXPECT_EQ(interruptible(RecoveryCommand::kRestore, wrapped), wrapped);
+    // NOLINTNEXTLINE(bugprone-command-processor): as PostgreSQL runs them
     EXPECT_EQ(std::system(wrapped.c_str()), std::system(command)) << wrapped;
   }
 }

@@ -64,7 +64,7 @@ TEST(Rehearsal, WhatIsOverdueIsUnknown) {
   const auto is_unknown_after = [&](std::chrono::seconds time) {
     RehearsalReport report(start + time);
     report.add(trial, kChecksOfLogins);
-    return boost::json::serialize(report.document()).find("unknown") != std::string::npos;
+    return boost::json::serialize(report.document()).contains("unknown");
   };
   EXPECT_TRUE(is_unknown_after(0s));
   trial.end(Probed{}, start);

@@ -106,7 +106,7 @@ TEST(OnPurpose, APausedReplayIsLookedAtOnceALoopWait) {
     scene.seen.now += later;
     const Decision decision = decided(scene);
     scene.memory = decision.memory;
-    return std::ranges::count(decision.duties, "resume-replay") > 0;
+    return std::ranges::contains(decision.duties, "resume-replay");
   };
   const Milliseconds loop_wait = scene.settings.dynamic.timing.loop_wait;
   EXPECT_TRUE(looks(loop_wait));

@@ -4,7 +4,7 @@ namespace matriarch::rules::testing {
 namespace {
 
 bool has_duty(const Scene& scene, std::string_view duty) {
-  return std::ranges::count(decided(scene).duties, duty) > 0;
+  return std::ranges::contains(decided(scene).duties, duty);
 }
 
 Scene with_takeover(Scene scene) {

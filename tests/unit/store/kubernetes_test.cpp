@@ -457,7 +457,7 @@ TEST_F(KubernetesAnswers, AWatchThatIsTooOldBeginsAnew) {
   int lists = 0, watches = 0;
   const auto serve = [&](net::HttpRequest request, net::PeerInfo,
                          net::ChunkWriter& writer) -> boost::asio::awaitable<std::optional<net::HttpResponse>> {
-    const bool is_watch = request.target.find("watch=true") != std::string::npos;
+    const bool is_watch = request.target.contains("watch=true");
     if (!is_watch) {
       ++lists;
       const std::string version = std::to_string(100 + lists);
@@ -511,7 +511,7 @@ class KubernetesRace : public testing::Test {
   }
 
   boost::asio::awaitable<Answered> serve(net::HttpRequest request, net::ChunkWriter& writer) {
-    const auto asks_for = [&](std::string_view part) { return request.target.find(part) != std::string::npos; };
+    const auto asks_for = [&](std::string_view part) { return request.target.contains(part); };
     if (asks_for("watch=true")) co_return co_await watch(asks_for("configmaps"), writer);
     if (asks_for("labelSelector")) co_return say(200, R"({"metadata":{"resourceVersion":"100"},"items":[]})");
     if (asks_for("pods/pg2")) co_return say(200, pod("pg2", "77"));

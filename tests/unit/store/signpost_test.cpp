@@ -34,7 +34,7 @@ class SignpostTest : public testing::Test {
     ++requests_;
     if (is_away_) co_return net::HttpResponse{.status = 503, .headers = {}, .body = "{}"};
     const auto name = request.target.substr(request.target.rfind('/') + 1);
-    const bool is_endpoints = request.target.find("/endpoints") != std::string::npos;
+    const bool is_endpoints = request.target.contains("/endpoints");
     if (request.method == "GET" && is_endpoints) co_return say(404, json::object{});
     if (is_endpoints) {
       led_to_ = request.body;

@@ -20,7 +20,7 @@ net::NetResult<net::HttpResponse> call_member(const std::string& api_url, const 
   net::TcpEndpoint endpoint{.host = url->host, .port = url->port};
   if (url->is_tls) {
     const auto tls = net::make_client_context({.cafile = authority_file});
-    if (!tls) return tl::unexpected(tls.error());
+    if (!tls) return std::unexpected(tls.error());
     endpoint.tls = *tls;
   }
   boost::asio::io_context io;

@@ -4,8 +4,8 @@
 
 namespace matriarch::operations {
 
-tl::expected<std::string, std::string> source_from_option(const std::string& text) {
-  using Refusal = tl::unexpected<std::string>;
+std::expected<std::string, std::string> source_from_option(const std::string& text) {
+  using Refusal = std::unexpected<std::string>;
   auto login = postgres::parse_conninfo(text);
   if (!login || !login->contains("host") || !login->contains("user"))
     return Refusal("--from wants a connection string with a host and a user: 'host=old.example.com user=mover'");

@@ -82,7 +82,7 @@ Words leave_out_what_fails(std::vector<FileOfBackup>& files, const std::function
 }  // namespace
 
 bool is_of_former_host(const std::string& parameter) {
-  return std::ranges::count(kOfFormerHost, std::string_view(parameter)) > 0;
+  return std::ranges::contains(kOfFormerHost, std::string_view(parameter));
 }
 
 std::string libraries_of_backup(const fs::path& data) {

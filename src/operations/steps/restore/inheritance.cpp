@@ -36,7 +36,7 @@ bool is_for_drills(std::string_view library) {
       "auth_delay",     "auto_explain",       "passwordcheck",   "pg_cron",
       "pg_hint_plan",   "pg_prewarm",         "pgaudit",         "pg_qualstats",
       "pg_stat_kcache", "pg_stat_statements", "pg_wait_sampling"};
-  return std::ranges::count(kQuiet, library) > 0;
+  return std::ranges::contains(kQuiet, library);
 }
 
 json::object& section_in(json::object& tree, std::string_view name) {

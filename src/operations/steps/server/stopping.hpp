@@ -13,8 +13,7 @@ void stop_server(const fs::path& bin_dir, const fs::path& data, const std::strin
 // For the member's own server, as in a switchover (postgres/lifecycle/stop.hpp): no session, consumer or archive holds
 // it up. The senders to `members` get all the WAL. What is not archived yet stays marked as ready.
 // `last_act` is called just before the signal, if the server runs; nothing logs in between the two.
-void stop_promptly(
-    const Node& node, const Words& members, const std::function<void()>& last_act = [] {});
+void stop_promptly(const Node& node, const Words& members, const std::function<void()>& last_act = [] {});
 
 Stopped where_it_stopped(const Node& node);
 

@@ -26,7 +26,7 @@ void walk(const fs::path& data, const std::function<void(const fs::path& relativ
   const auto options = fs::directory_options::follow_directory_symlink | fs::directory_options::skip_permission_denied;
   for (fs::recursive_directory_iterator at(data, options); at != fs::recursive_directory_iterator(); ++at) {
     const fs::path relative = at->path().lexically_relative(data);
-    struct stat file {};
+    struct stat file{};
     if (!is_part_of_cluster(relative, at.depth(), version) || !at->exists())
       at.disable_recursion_pending();
     else if (::stat(at->path().c_str(), &file) != 0)
@@ -38,7 +38,7 @@ void walk(const fs::path& data, const std::function<void(const fs::path& relativ
 
 fs::path path_below(const fs::path& directory, const fs::path& relative) {
   if (relative.empty() || relative.is_absolute() || std::count(relative.begin(), relative.end(), "..") > 0 ||
-      relative.native().find('\0') != std::string::npos)
+      relative.native().contains('\0'))
     throw Failed("the catalogs name a file outside the data directory");
   return directory / relative;
 }

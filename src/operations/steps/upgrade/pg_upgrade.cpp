@@ -19,7 +19,7 @@ std::string reports_in(const fs::path& directory, const std::string& said) {
   for (const auto& entry : fs::recursive_directory_iterator(directory)) {
     if (entry.path().extension() == ".txt")
       text += "\n" + last_lines(system::read_file(entry.path(), 1U << 20U).value_or(""), 20);
-    else if (entry.path().extension() == ".log" && said.find(entry.path().filename()) != std::string::npos)
+    else if (entry.path().extension() == ".log" && said.contains(entry.path().filename().native()))
       text += "\n" + last_lines(system::read_file(entry.path(), 64U << 20U).value_or(""), 5);
   }
   return text;
@@ -117,7 +117,7 @@ UNION ALL SELECT name, current_setting(name) FROM unnest('{shared_preload_librar
   for (const Words& row : ask(upgrade.node.login(), R"(
 SELECT 'max_active_replication_origins', greatest(count(*), 10)::text FROM pg_replication_origin
 UNION ALL SELECT 'output_plugin_libraries', string_agg(DISTINCT quote_ident(plugin), ',') FROM pg_replication_slots)")) {
-    if (known.find("\n" + row[0] + "\t") != std::string::npos) settings[row[0]] = row[1];
+    if (known.contains("\n" + row[0] + "\t")) settings[row[0]] = row[1];
   }
   return settings;
 }

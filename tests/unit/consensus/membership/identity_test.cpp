@@ -18,7 +18,7 @@ class HomeTest : public ::testing::Test {
   }
   ~HomeTest() override { std::filesystem::remove_all(directory_); }
   void overwrite(const std::string& file, const std::string& content) { std::ofstream(directory_ + "/" + file) << content; }
-  static tl::expected<void, std::string> fill_nothing(const std::string&) { return {}; }
+  static std::expected<void, std::string> fill_nothing(const std::string&) { return {}; }
   std::string directory_;
 };
 
@@ -69,7 +69,7 @@ TEST_F(HomeTest, AnEmptiedLogDirectoryIsNoticed) {
 
 TEST_F(HomeTest, AFailedEntranceLeavesItFresh) {
   auto home = Home::open(directory_).value();
-  const auto fail = [](const std::string&) { return tl::expected<void, std::string>(tl::unexpected(std::string("no"))); };
+  const auto fail = [](const std::string&) { return std::expected<void, std::string>(std::unexpected(std::string("no"))); };
   EXPECT_FALSE(home.enter_cluster(9, fail));
   EXPECT_EQ(home.identity().standing, Standing::kFresh);
   EXPECT_FALSE(std::filesystem::exists(directory_ + "/raft"));

@@ -28,6 +28,7 @@ class Election : public ::testing::Test {
     char pattern[] = "/tmp/matriarch-election-XXXXXX";
     directory_ = ::mkdtemp(pattern);
     std::vector<Member> members;
+    members.reserve(kMembers);
     for (std::size_t i = 0; i < kMembers; ++i) {
       members.push_back({.id = i + 1, .address = "127.0.0.1:" + std::to_string(i + 1), .role = Role::kVoter});
     }

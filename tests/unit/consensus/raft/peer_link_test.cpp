@@ -65,7 +65,7 @@ class PeerLinkTest : public ::testing::Test {
     });
     ASSERT_TRUE(listening) << listening.error();
   }
-  tl::expected<std::string, CallError> call(Peer& peer, std::uint64_t wanted = 0) {
+  std::expected<std::string, CallError> call(Peer& peer, std::uint64_t wanted = 0) {
     auto answer = asio::co_spawn(loop_, peer.calls.call(address(), wanted, "hello", 3s), asio::use_future);
     while (answer.wait_for(0s) != std::future_status::ready) loop_.run_one();
     loop_.poll();

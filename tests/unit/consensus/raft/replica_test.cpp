@@ -34,10 +34,10 @@ class ReplicaTest : public ::testing::Test {
     const auto done = write_first_configuration(settings_, {{.id = 5, .address = "127.0.0.1:1", .role = Role::kVoter}});
     ASSERT_TRUE(done) << done.error();
   }
-  tl::expected<void, std::string> open() {
+  std::expected<void, std::string> open() {
     Replica::Hooks hooks{.log = [](LogLevel, std::string) {}, .applied = [this](bool keys_changed) { rung_ += keys_changed ? 1 : 0; }};
     auto opened = Replica::open(loop_.get_executor(), settings_, std::move(hooks));
-    if (!opened) return tl::unexpected(opened.error());
+    if (!opened) return std::unexpected(opened.error());
     replica_ = std::move(*opened);
     return {};
   }
