@@ -68,10 +68,12 @@ void follow_application(Pod& pod, const model::Settings& settings) {
   make_owner(session, owner);
   make_database(session, app);
   const std::string host = fmt::format("{}.{}.svc", pod.release, pod.name_space);
-  const std::string url =
-      fmt::format("postgresql://{}:{}@{}:5432/{}?sslmode=verify-full", net::percent_encode(app.owner),
-                  net::percent_encode(owner.password), host, net::percent_encode(app.database));
-  const Texts told{{"url", url},
+  const auto url_of = [&](const std::string& service) {
+    return fmt::format("postgresql://{}:{}@{}.{}.svc:5432/{}?sslmode=verify-full", net::percent_encode(app.owner),
+                       net::percent_encode(owner.password), service, pod.name_space, net::percent_encode(app.database));
+  };
+  const Texts told{{"url", url_of(pod.release)},
+                   {"pooler-url", values.pooler.replicas > 0 ? url_of(pod.release + "-pooler") : ""},
                    {"host", host},
                    {"port", "5432"},
                    {"dbname", app.database},

@@ -19,18 +19,28 @@ setup::Authority cluster_authority(Pod& pod) {
   return {secret["ca.crt"], secret["ca.key"]};
 }
 
-// Key and certificate share a file, so that nobody reads the one without the other.
-std::string own_pair(const Pod& pod, const Values& values, const setup::Authority& authority) {
+Words names_for_certificate(const Pod& pod, const Values& values, const Words& hosts) {
   Words names = values.extra_names;
-  for (const std::string& host :
-       {pod.release, pod.release + "-replicas", fmt::format("{}.{}-nodes", pod.name, pod.release)}) {
+  for (const std::string& host : hosts) {
     const std::string in_namespace = fmt::format("{}.{}", host, pod.name_space);
     names.insert(names.end(), {host, in_namespace, in_namespace + ".svc",
                                fmt::format("{}.svc.{}", in_namespace, values.cluster_domain)});
   }
-  const std::string present = read_own(kApiPairFile);
-  if (setup::is_signed_by(present, authority) && operations::without(names, setup::hosts_in(present)).empty())
-    return present;
+  return names;
+}
+
+bool certificate_fits(const std::string& certificate, const Words& names, const setup::Authority& authority) {
+  return setup::is_signed_by(certificate, authority) &&
+         operations::without(names, setup::hosts_in(certificate)).empty();
+}
+
+// Key and certificate share a file, so that nobody reads the one without the other.
+std::string own_pair(const Pod& pod, const Values& values, const setup::Authority& authority) {
+  const std::string nodes = pod.release + "-nodes";
+  const Words names =
+      names_for_certificate(pod, values, {pod.release, pod.release + "-replicas", nodes, pod.name + "." + nodes});
+  std::string present = read_own(kApiPairFile);
+  if (certificate_fits(present, names, authority)) return present;
   const std::string key = must(setup::make_key());
   return must(setup::sign(must(setup::make_request(key)), {pod.name, names}, authority)) + key;
 }
@@ -53,6 +63,20 @@ bool follow_certificates(Pod& pod) {
                            write_own(kAuthorityKeyFile, authority.key), write_own(kApiPairFile, own),
                            write_own(kServerPairFile, of_server)};
   return std::ranges::contains(written, true);
+}
+
+void sign_for_poolers(Pod& pod) {
+  const setup::Authority authority = cluster_authority(pod);
+  const std::string service = pod.release + "-pooler";
+  const Words names = names_for_certificate(pod, pod.values(), {service});
+  pod.api.fill(service, [&](const Secret& present) {
+    if (certificate_fits(present["tls.crt"], names, authority)) return Texts();
+    const std::string key = must(setup::make_key());
+    const setup::Subject subject{.name = service, .hosts = names, .is_only_server = true};
+    return Texts{{"tls.crt", must(setup::sign(must(setup::make_request(key)), subject, authority))},
+                 {"tls.key", key},
+                 {"ca.crt", authority.certificate}};
+  });
 }
 
 std::string authority_for_clients(Pod& pod) {

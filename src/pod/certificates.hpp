@@ -9,6 +9,9 @@ namespace matriarch::pod {
 // Returns whether a file has changed.
 bool follow_certificates(Pod& pod);
 
+// Keeps a certificate in the Secret RELEASE-pooler: the poolers never get the authority's key.
+void sign_for_poolers(Pod& pod);
+
 // What a client must trust. Empty: the user's Secret does not tell.
 std::string authority_for_clients(Pod& pod);
 

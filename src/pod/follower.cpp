@@ -13,6 +13,7 @@
 #include "pod/founding.hpp"
 #include "pod/membership.hpp"
 #include "pod/passwords.hpp"
+#include "pod/poolers.hpp"
 #include "pod/programs.hpp"
 #include "pod/shared_configuration.hpp"
 #include "pod/start.hpp"
@@ -89,6 +90,9 @@ class Follower {
     attempt([&] {
       if (follow_certificates(pod_)) reload();
     });
+    attempt([&] {
+      if (follow_poolers(pod_)) reload();
+    });
     const model::Settings settings = own_settings();
     if (!is_member(settings)) return look_as_stranger(settings);
     must_start_anew_ = is_of_retired_store(pod_, settings) || lacks_founding_conditions(settings);
@@ -121,6 +125,7 @@ class Follower {
     if (leader->role == "primary") {
       attempt(store_passwords);
       attempt([&] { follow_application(pod_, settings); });
+      attempt([&] { remove_surplus_poolers(pod_, *cluster); });
     }
     attempt([&] { remove_departed(*cluster); });
     attempt([&] { apply_configuration(pod_, *cluster); });

@@ -4,6 +4,7 @@
 
 #include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
+#include "model/routers.hpp"
 
 namespace matriarch::pod {
 namespace {
@@ -75,6 +76,8 @@ json::object wanted_configuration(const Values& values, const json::object& node
   const json::object& logins = model::object_at(model::object_at(node, "postgresql"), "authentication");
   const auto user = [&](const char* kind) { return model::text_at(model::object_at(logins, kind), "username"); };
   json::array& lines = wanted.at("postgresql").at("pg_hba").as_array();
+  if (values.pooler.replicas > 0)
+    lines.emplace(lines.begin(), fmt::format("hostssl {0} +{0} all scram-sha-256", model::kPoolers));
   lines.insert(lines.begin(), {fmt::format("local all {} trust", user("superuser")),
                                fmt::format("hostssl replication {} all scram-sha-256", user("replication")),
                                "hostssl postgres rewinder all scram-sha-256"});

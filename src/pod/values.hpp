@@ -27,9 +27,16 @@ struct Application {
 };
 BOOST_DESCRIBE_STRUCT(Application, (), (database, owner, secret))
 
+struct Pooler {
+  int replicas = 0;
+  std::string pool;  // "session" or "transaction"
+};
+BOOST_DESCRIBE_STRUCT(Pooler, (), (replicas, pool))
+
 struct Values {
   boost::json::object node, config;
   Application app;
+  Pooler pooler;
   Repository backup;
   RestoreSource restore;
   std::string passwords_secret, certificate_secret;  // the user's; empty: none
@@ -39,7 +46,7 @@ struct Values {
   int most_pods = 0;  // that the Role names
 };
 BOOST_DESCRIBE_STRUCT(Values, (),
-                      (node, config, app, backup, restore, passwords_secret, certificate_secret, extra_names,
+                      (node, config, app, pooler, backup, restore, passwords_secret, certificate_secret, extra_names,
                        cluster_domain, api_has_tls, most_pods))
 
 // The directory of a Pod's own files, on its volume.

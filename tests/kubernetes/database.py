@@ -74,6 +74,9 @@ class Database:
 
     def __exit__(self, kind, error, trace):
         (self.directory / "events.log").write_text(self.kubectl("events"))
+        poolers = self.kubernetes.try_kubectl("--namespace", self.namespace, "logs", "--selector=application=matriarch-pooler",
+                                              "--all-containers", "--prefix", "--tail=-1")
+        (self.directory / "poolers.log").write_text(poolers.stdout)
         for follower in self.logs.values():
             follower.kill()
             follower.wait()
@@ -141,14 +144,14 @@ class Database:
         return self.kubernetes.objects(f"{self.path}/{kind}")
 
     def pods(self):
-        """By name. From now on the logs of their containers are kept."""
-        pods = self.objects("pods")
+        """The members, by name. From now on the logs of their containers are kept."""
+        pods = {name: pod for name, pod in self.objects("pods").items() if "-pooler-" not in name}
         for name, pod in pods.items():
             for container in pod["status"].get("containerStatuses", []):
                 if "running" in container["state"] and container["containerID"] not in self.logs:
                     with open(self.directory / f"{name}.log", "ab") as log:
-                        self.logs[container["containerID"]] = subprocess.Popen(["kubectl", "--namespace", self.namespace, "logs", "--follow", "--container=matriarch", name],
-                                                                               env=self.kubernetes.environment, stdout=log, stderr=log)
+                        command = ["kubectl", "--namespace", self.namespace, "logs", "--follow", "--container=matriarch", name]
+                        self.logs[container["containerID"]] = subprocess.Popen(command, env=self.kubernetes.environment, stdout=log, stderr=log)
         return pods
 
     def pod(self, name):

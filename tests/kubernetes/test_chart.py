@@ -9,7 +9,7 @@ from images import PROJECT
 from machines import run
 
 EVERYTHING = {"app": {"database": "shop"}, "backup": {"repository": "s3://bucket/shop", "existingSecret": "bucket"}, "podMonitor": {"enabled": True},
-              "networkPolicy": {"enabled": True}, "tls": {"existingSecret": "own-tls"}}
+              "prometheusRule": {"enabled": True}, "pooler": {"replicas": 2}, "networkPolicy": {"enabled": True}, "tls": {"existingSecret": "own-tls"}}
 
 
 @pytest.fixture
@@ -31,8 +31,18 @@ def test_helm_finds_no_fault(programs):
 def test_two_renders_are_equal_and_have_no_secret(render):
     chart = render(EVERYTHING)
     assert chart == render(EVERYTHING)
-    assert [one.get("data") for (kind, _), one in chart.items() if kind == "Secret"] == [None] * 3
+    assert [one.get("data") for (kind, _), one in chart.items() if kind == "Secret"] == [None] * 4
     assert all(rule["resourceNames"] for rule in chart["Role", "main"]["rules"])
+
+
+@pytest.mark.parametrize("replicas", [1, 5])
+def test_prometheus_takes_the_alerts_of_this_release(render, tmp_path, replicas):
+    rules = render({"replicas": replicas, "prometheusRule": {"enabled": True}})["PrometheusRule", "main"]["spec"]
+    (tmp_path / "rules.yml").write_text(yaml.safe_dump(rules))
+    assert "SUCCESS" in run("promtool", "check", "rules", tmp_path / "rules.yml")
+    alerts = {rule["alert"]: rule["expr"] for rule in rules["groups"][0]["rules"]}
+    assert all('scope="main",namespace="default"' in expression for expression in alerts.values()) and "RELEASE" not in str(rules)
+    assert alerts["PostgresMemberIsGone"].count("absent(") == replicas and ("PostgresNobodyCanTakeOver" in alerts) == (replicas > 1)
 
 
 def test_values_reach_their_places(render):

@@ -70,6 +70,10 @@ data:
         }
       },
       "passwords_secret": "",
+      "pooler": {
+        "pool": "session",
+        "replicas": 0
+      },
       "restore": {
         "options": [],
         "repository": "",
@@ -92,7 +96,7 @@ rules:
     verbs: [get, watch, patch]
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [main-passwords, main-authority, main-app]
+    resourceNames: [main-passwords, main-authority, main-app, main-pooler]
     verbs: [get, watch, patch]
   - apiGroups: [""]
     resources: [configmaps]

@@ -22,6 +22,14 @@ app:
   owner: ""  # default: as the database
   existingSecret: ""  # yours, with the key `password`
 
+# PgBouncer, as `matriarch route pgbouncer` sets it up, behind the Service RELEASE-pooler. It holds its clients in a planned change.
+pooler:
+  replicas: 0
+  pool: session  # or transaction
+  settings: {}  # more for PgBouncer's file
+  resources:  # of each of its three containers
+    requests: {cpu: 20m, memory: 32Mi}
+
 backup:
   repository: ""  # s3://BUCKET/PATH, ssh://USER@HOST/PATH, or a /PATH that all Pods have mounted
   existingSecret: ""  # with AWS_ACCESS_KEY_ID and what else `matriarch backup setup` reads from its environment
@@ -53,7 +61,7 @@ secrets:
   replicationPassword: ""
   storeSecret: ""
 
-service:  # that of the primary, and that of the standbys
+service:  # those of the primary, the standbys and the poolers
   type: ClusterIP
   annotations: {}
 serviceAccount:
@@ -80,6 +88,9 @@ extraVolumes: []
 extraVolumeMounts: []
 
 podMonitor:  # for the Prometheus operator
+  enabled: false
+  labels: {}
+prometheusRule:  # the alerts of docs/monitoring.md
   enabled: false
   labels: {}
 networkPolicy:

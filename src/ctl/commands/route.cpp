@@ -12,6 +12,7 @@
 #include "host/addresses.hpp"
 #include "host/files.hpp"
 #include "host/node_service.hpp"
+#include "host/pod.hpp"
 #include "host/systemd.hpp"
 #include "host/virtual_ip.hpp"
 #include "model/json_fields.hpp"
@@ -208,7 +209,11 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
 
 int run_route(Context& context, Words words) {
   const RouteOptions options = read_route_options(context, std::move(words));
-  if (!options.words.empty()) require_root(context.command());
+  const bool is_of_chart = host::is_pod_of_chart(context.environment());
+  if (is_of_chart && !options.words.empty() && (options.way() != "pgbouncer" || !options.name))
+    throw Failure{
+        "in a Pod of the chart the ways in are its Services. For PgBouncer, set pooler.replicas in the values"};
+  if (!options.words.empty() && !is_of_chart) require_root(context.command());
   if (options.way() == "console")
     open_console(context, options.pool.value_or(""), options.words.size() > 1 ? options.words[1] : "");
   context.load();

@@ -9,6 +9,7 @@
 
 #include "ctl/nodes/new_node.hpp"
 #include "ctl/routing/router_world.hpp"
+#include "host/pod.hpp"
 #include "host/programs.hpp"
 #include "model/json_fields.hpp"
 #include "net/renewed_tls.hpp"
@@ -111,6 +112,7 @@ bool has_fitting_certificate(const RouterService& service, const setup::TlsNames
 // Patroni, and so was left out.
 bool change_lists(const PoolerSetup& setup, json::object arguments, const char* what) {
   const MemberSteps& members = setup.members;
+  if (host::is_pod_of_chart(members.context.environment())) return true;  // their files follow the values
   arguments["only_looks"] = setup.changes.is_dry_run();
   for (const auto& [name, api_url] : members.api_urls) {
     const json::object result = members.run_on(name, "list-pooler", arguments);
@@ -210,6 +212,11 @@ bool PoolerSetup::choose_pool(const RouteOptions& options, const RouterService& 
 void PoolerSetup::set_up(RouterService& service, const std::string& program, model::Router& router,
                          const setup::TlsNames& names, bool is_guarded, bool has_new_authority) const {
   const int version = program.empty() ? 0 : pooler_version(program);
+  if (service.is_in_pod() && version < 124) {
+    throw Failure{
+        "before 1.24, PgBouncer leaves its clients waiting for a lost primary, and a Pod may not end their "
+        "connections. Build the image with --postgresql 17 or 15,17"};
+  }
   const routers::OwnLogins kept = routers::own_logins_in(service.read("users"));
   // After a renewal of the secrets a copy of this host's files must be of no use.
   const std::string password = kept_or_new(has_new_authority ? "" : kept.role.password);
@@ -234,6 +241,7 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
   }
 
   const bool has_console = given.contains("console_user");
+  if (!has_console && service.is_in_pod()) throw Failure{members.primary + " does not know of its poolers yet"};
   const std::string admin = has_console ? text_at(given, "console_user") : "matriarch_console";
   const std::string admin_password =
       has_console ? text_at(given, "console_password") : kept_or_new(kept.console.password);
@@ -288,6 +296,14 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
                "add it to");
 
   if (!changes.is_dry_run()) await_users(members.context, service, router.address.port, {role, password});
+}
+
+bool PoolerSetup::gets_users(const RouterService& service, std::uint16_t port) const {
+  const routers::PoolerLogin role = routers::own_logins_in(service.read("users")).role;
+  if (role.password.empty()) return false;
+  const routers::World world = world_for_routers(members.context);
+  return routers::read_users_once(world, *routers::session_for_users(world, service.run_directory(), port, role))
+      .has_value();
 }
 
 bool PoolerSetup::unlist(const model::HostPort& address) const {

@@ -21,6 +21,8 @@ struct PoolerSetup {
   // Notes in `router` whether it has TLS. `is_guarded`: as choose_pool() has returned.
   void set_up(RouterService& service, const std::string& program, model::Router& router, const setup::TlsNames& names,
               bool is_guarded, bool has_new_authority) const;
+  // Whether its own login gets the users, through it.
+  bool gets_users(const RouterService& service, std::uint16_t port) const;
   // The members no longer pause it.
   // False: a member is down, and still has it.
   bool unlist(const model::HostPort& address) const;

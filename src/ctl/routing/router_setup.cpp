@@ -262,7 +262,7 @@ std::pair<std::string, std::string> route_by_service(Context& context, const Rou
 
   // Two hosts may have one short name, and would take each other's login.
   const bool is_here =
-      host == own_name ||
+      host == own_name || (service.is_in_pod() && !options.removes) ||
       (own_name.empty() && (!is_listed || std::ranges::contains(host::own_addresses(), before.address.host)));
   if (!is_here && !(options.removes && options.name)) {
     if (!own_name.empty())
@@ -284,6 +284,10 @@ std::pair<std::string, std::string> route_by_service(Context& context, const Rou
   }
 
   Router router = before;
+  if (service.is_in_pod() && is_listed) {  // it repeats this command, and each step is a line of the audit log
+    note_sources(context, cluster, router);
+    if (router == before && pooler.gets_users(service, router.address.port)) return {};
+  }
   router.edition = model::kRouterEdition;
   router.authority = setup::authority_mark(setup::read_pem(context.settings().api_authority()).value_or(""));
   router.lag = options.lag.value_or(router.lag);
@@ -297,7 +301,14 @@ std::pair<std::string, std::string> route_by_service(Context& context, const Rou
   if (router.kind != RouterKind::kDirect) {
     note_sources(context, cluster, router);
     const bool has_plain_clients = router.is_pooler() && !router.has_tls && !has_own_certificate(service);
-    require_fitting_hba(context, cluster, options, is_listed && !before.follows_hba(), has_plain_clients, router);
+    const auto check = [&] {
+      require_fitting_hba(context, cluster, options, is_listed && !before.follows_hba(), has_plain_clients, router);
+    };
+    // A Pod that is replaced is as a service that restarts: a line that was added meanwhile is for `status` to name.
+    if (!service.is_in_pod() || !is_listed)
+      check();
+    else if (const std::string why = failure_in(check); !why.empty())
+      fmt::print(context.streams().err, "Warning: {}\n", why);
   }
   start_and_list(pooler, options, is_guarded, service, is_listed ? std::optional(before) : std::nullopt, router);
   const auto needs_old_functions = [](const Router& other) { return other.is_pooler() && other.is_first_edition(); };

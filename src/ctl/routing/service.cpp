@@ -4,6 +4,7 @@
 #include <fmt/ostream.h>
 
 #include <filesystem>
+#include <ranges>
 #include <set>
 
 #include "ctl/nodes/new_node.hpp"
@@ -11,9 +12,11 @@
 #include "host/node_service.hpp"
 #include "host/packages.hpp"
 #include "host/patroni_unit.hpp"
+#include "host/pod.hpp"
 #include "host/ports.hpp"
 #include "host/systemd.hpp"
 #include "host/users.hpp"
+#include "model/shell_word.hpp"
 #include "routers/connections.hpp"
 #include "routers/members.hpp"
 #include "routers/quoting.hpp"
@@ -61,6 +64,10 @@ std::string units_of_nodes(const std::string& cluster) {
   return fmt::format("{}", fmt::join(units, " "));
 }
 
+std::string script_for(const std::vector<std::string>& command) {
+  return fmt::format("exec {}\n", fmt::join(command | std::views::transform(model::shell_word), " "));
+}
+
 }  // namespace
 
 void Changes::make(const std::string& what, const std::function<void()>& work) {
@@ -84,6 +91,9 @@ RouterService::RouterService(Context& context, Changes& changes, std::string clu
 std::string RouterService::name() const {
   return fmt::format("matriarch-{}-{}", cluster_, way_);
 }
+bool RouterService::is_in_pod() const {
+  return host::is_pod_of_chart(context_.environment());
+}
 std::string RouterService::file(std::string_view name) const {
   return fmt::format("/etc/{}/{}", this->name(), name);
 }
@@ -101,6 +111,7 @@ std::string RouterService::read(std::string_view name) const {
 }
 
 std::string RouterService::install() {
+  if (is_in_pod()) return host::installed_program(program_);
   const std::string of_ss = host::has_apt() ? "iproute2" : "iproute";
   const std::string program = program_ == "direct" ? "ss" : program_, package = program == "ss" ? of_ss : program_;
   if (host::installed_program(program).empty()) {
@@ -131,7 +142,7 @@ bool RouterService::put(const std::string& path, const std::string& text, mode_t
     std::error_code shown_below;
     if (fs::create_directory(directory, shown_below)) fs::permissions(directory, fs::perms(0755), shown_below);
     value_of(system::write_atomically(path, text, mode).transform_error(&system::SystemError::message));
-    if ((mode & S_IROTH) == 0) value_of(host::give_to_group(path, kRouterUser));
+    if ((mode & S_IROTH) == 0 && !is_in_pod()) value_of(host::give_to_group(path, kRouterUser));
   });
   return true;
 }
@@ -192,6 +203,11 @@ void RouterService::try_ending_connections(const Units& units) const {
 }
 
 void RouterService::run(const Units& units, const model::Router& router) {
+  if (is_in_pod()) {
+    write("router.sh", script_for(units.router));
+    write("follower.sh", script_for(follower_line(units, router)));
+    return;
+  }
   if (units.follower_ends_connections) try_ending_connections(units);
   const auto put_unit = [&](const std::string& unit, const std::string& description,
                             const std::vector<std::string>& command, const std::string& more) {

@@ -34,6 +34,9 @@ class RouterService {
   RouterService(Context& context, Changes& changes, std::string cluster, std::string way);
 
   std::string name() const;  // matriarch-main-pgbouncer
+  // In a Pod of the chart, containers run the two programs by the scripts router.sh and follower.sh, and the members
+  // know their poolers from the values.
+  bool is_in_pod() const;
   // Written by root, and read by the service.
   std::string file(std::string_view name) const;
   // Written by the follower.

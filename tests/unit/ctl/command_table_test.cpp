@@ -1,5 +1,8 @@
 // What is made from the table of commands. tests/site/test_every_command.py runs each on a cluster.
+#include <fstream>
+
 #include "ctl/commands/commands.hpp"
+#include "ctl/routing/monitoring_files.hpp"
 #include "model/json_text.hpp"
 #include "unit/ctl/desk.hpp"
 #include "unit/document.hpp"
@@ -18,6 +21,14 @@ TEST(CommandTable, TheManualAndTheManPageArePrintedFromIt) {
   EXPECT_EQ(desk.out, document::text_of(document::kProject / "docs/reference/commands.md")) << "matriarch commands";
   EXPECT_EQ(desk.run({"commands", "--man"}), 0);
   EXPECT_EQ(desk.out, document::text_of(document::kProject / "packaging/man/commands.roff")) << "with --man";
+}
+
+TEST(CommandTable, TheAlertsOfTheChartAreThoseOfGenerate) {
+  const auto file = document::kProject / "packaging/kubernetes/chart/alerts.yml";
+  const std::string rules =
+      alert_rules({.scope = "RELEASE", .members = {{.name = "RELEASE-0"}, {.name = "RELEASE-1"}}, .left_out = {}});
+  if (std::getenv("MATRIARCH_WRITE_DOCUMENT") != nullptr) std::ofstream(file) << rules;
+  EXPECT_EQ(rules, document::text_of(file)) << "MATRIARCH_WRITE_DOCUMENT=1 writes it";
 }
 
 TEST(CommandTable, EveryFailureIsADocument) {

@@ -4,6 +4,10 @@
 {"application": "matriarch", "cluster-name": {{ .Release.Name | quote }}}
 {{- end -}}
 
+{{- define "matriarch.poolerLabels" -}}
+{"application": "matriarch-pooler", "cluster-name": {{ .Release.Name | quote }}}
+{{- end -}}
+
 {{/* The Role names more Pods than there are, so that one which leaves, or comes by `kubectl scale`, has its rights. */}}
 {{- define "matriarch.mostPods" -}}
 {{ max 9 .Values.replicas }}

@@ -31,7 +31,7 @@ rules:
   {{- end }}
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [{{ $name }}-passwords, {{ $name }}-authority, {{ $name }}-app]
+    resourceNames: [{{ $name }}-passwords, {{ $name }}-authority, {{ $name }}-app, {{ $name }}-pooler]
     verbs: [get, watch, patch]
   {{- with list (include "matriarch.passwordsSecret" .) (.Values.tls).existingSecret (.Values.app).existingSecret
       (.Values.backup).existingSecret (.Values.restoreFrom).existingSecret | compact | uniq }}

@@ -39,6 +39,12 @@
 {{- if and (.Values.backup).repository (include "matriarch.ownBackupFile" .) }}
 {{- fail "backup.repository would have no effect beside the file of pgBackRest in extraVolumeMounts: take one of the two out" }}
 {{- end }}
+{{- if (.Values.pooler).replicas }}
+{{- if gt (len $name) 45 }}{{ fail "with `pooler`, the name of the release may have 45 characters" }}{{ end }}
+{{- if ($node.matriarch).pgbouncer }}{{ fail "node.matriarch.pgbouncer would have no effect: `pooler` sets it" }}{{ end }}
+{{- if ($node.restapi).certfile }}{{ fail "the poolers trust only the cluster's own authority at the REST API: take node.restapi.certfile out" }}{{ end }}
+{{- if include "matriarch.earlierPods" . | fromJsonArray }}{{ fail "Pods of the earlier chart know no `pooler`: upgrade first, and add it afterwards" }}{{ end }}
+{{- end }}
 {{- range $section, $needed := dict "backup" "repository" "restoreFrom" "repository" "app" "database" }}
 {{- $given := get $.Values $section | default dict }}
 {{- if and (compact (values $given)) (not (get $given $needed)) }}

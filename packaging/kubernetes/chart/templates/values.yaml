@@ -15,6 +15,7 @@ data:
       "app" (dict "database" ($app.database | default "") "owner" ($app.owner | default $app.database | default "") "secret" ($app.existingSecret | default ""))
       "backup" (omit (include "matriarch.repository" (list .Values.backup $name) | fromJson) "time" "takes_over")
       "restore" (include "matriarch.repository" (list .Values.restoreFrom $name) | fromJson)
+      "pooler" (dict "replicas" (int ((.Values.pooler).replicas | default 0)) "pool" ((.Values.pooler).pool | default "session"))
       "passwords_secret" (include "matriarch.passwordsSecret" .)
       "certificate_secret" ((.Values.tls).existingSecret | default "")
       "extra_names" ((.Values.tls).extraNames | default list)
