@@ -28,10 +28,13 @@ struct ImportPlan {
   bool is_superuser = false;  // at the source
   bool has_way_back = false;
   bool is_cluster = false;  // the source is a Matriarch cluster, which has made a SourceOffer
+  bool takes_all = false;   // the operator has named no databases
+  Words may_stay;           // the operator's part of `left_out`: their sessions do not keep a cut from being made
+  Texts settings;           // of the source's server, which this cluster takes over
 };
 BOOST_DESCRIBE_STRUCT(ImportPlan, (),
                       (source, databases, left_out, own_roles, allows_full_identity, source_version, is_superuser,
-                       has_way_back, is_cluster))
+                       has_way_back, is_cluster, takes_all, may_stay, settings))
 
 // The slot of the database with that index has this name on both sides.
 inline std::string import_slot(std::size_t index) {
@@ -132,6 +135,7 @@ inline constexpr Step<ImportOrder, ProofState> kCloseSide{"close-side", Guard::k
 inline constexpr Step<ImportOrder> kMoveClients{"move-clients", Guard::kOfOperation};
 inline constexpr Step<ImportOrder> kOpenSide{"open-side", Guard::kOfOperation};
 inline constexpr Step<ImportOrder> kTurnReplication{"turn-replication", Guard::kOfOperation};
+inline constexpr Step<ImportOrder> kFollowOnceMore{"follow-once-more", Guard::kOfOperation};
 inline constexpr Step<ImportOrder> kUnsubscribe{"unsubscribe", Guard::kOfOperation};
 inline constexpr Step<ImportOrder, Remarks> kLeaveSides{"leave-sides", Guard::kOfOperation};
 inline constexpr Step<ImportOrder> kDiscardCopy{"discard-copy", Guard::kOfOperation};

@@ -7,6 +7,8 @@
 // the first is there a way that undoes the import.
 #include "operations/tables/import.hpp"
 
+#include <boost/algorithm/string/case_conv.hpp>
+
 #include "checks/consumers.hpp"
 #include "checks/words.hpp"
 #include "operations/tables/kinds.hpp"
@@ -102,6 +104,20 @@ void refuse_for_obstacles(Turn& turn) {
   // Whoever leads does the work from here on, so no member is waited for.
   turn.operation.members.clear();
   turn.operation.primary.clear();
+}
+
+// ---- the copy ----
+
+json::object settings_of_source(const Turn& turn) {
+  json::object parameters;
+  for (const auto& [name, value] : turn.as<Import>().settings) parameters[boost::to_lower_copy(name)] = value;
+  return {{"postgresql", json::object{{"parameters", parameters}}}};
+}
+
+Rows take_settings_of_source() {
+  return patch_configuration("settings", settings_of_source).when([](const Turn& turn) {
+    return !turn.as<Import>().settings.empty();
+  });
 }
 
 // ---- following ----
@@ -449,7 +465,8 @@ Table import_table() {
                }),
                .applies = kCopies,
                .needs_command = [](const Operation&) { return true; }},
-              {kForward, kPrepare, "copy the roles and the schemas", ask_leader(step::kCopyDefinitions), kCopies},
+              {kForward, kPrepare, "copy the settings, the roles and the schemas",
+               Rows{take_settings_of_source(), ask_leader(step::kCopyDefinitions)}, kCopies},
               {kForward, kEnrol, "publish the source's tables, and subscribe to them", ask_leader(step::kSubscribe),
                kCopies},
               {kForward, kCopy, "copy the rows", ask_leader(step::kAwaitFirstCopy), kCopies},
@@ -483,7 +500,11 @@ Table import_table() {
                     act("end", end_call_off)},
                has_task<Task::kCallOff>},
 
-              {kForward, kClean, "end the replication, and remove all that is ours on both sides", leave_sides(),
+              {kForward, kClean, "end the replication, and remove all that is ours on both sides",
+               Rows{ask_leader(step::kFollowOnceMore)
+                        .or_warn("the closed side may lack the last commits: ")
+                        .when(has_source),
+                    leave_sides()},
                has_task<Task::kFinish>},
               {kForward, kDrop, "forget the source's password", ask_leader(step::kForgetImport),
                has_task<Task::kFinish>},

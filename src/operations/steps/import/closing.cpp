@@ -2,6 +2,8 @@
 
 #include <future>
 
+#include "operations/steps/import/sequences.hpp"
+
 namespace matriarch::operations::importing {
 namespace {
 
@@ -28,14 +30,10 @@ SELECT rolname FROM pg_roles r WHERE rolcanlogin AND rolname <> 'matriarch_impor
 
 // Without pg_read_all_stats, the type of another role's session is not shown.
 constexpr std::string_view kSessionsOfRoles = R"(
-SELECT DISTINCT usename FROM pg_stat_activity WHERE datname = ANY ({}) AND usename = ANY ({})
+SELECT DISTINCT usename FROM pg_stat_activity WHERE datname = ANY ({}) AND usename = ANY ({}) AND usename !~ '{}'
   AND coalesce(backend_type, 'client backend') = 'client backend' AND application_name !~ '^(Matriarch|Patroni)')";
 
-// Sequences of an extension that belong to the provider are passed over.
 constexpr std::string_view kTakeAlong = R"(
-SELECT count(setval(c.oid, value, is_called))
-FROM json_to_recordset({sequences}) AS s (name text, value bigint, is_called bool)
-JOIN pg_class c ON c.oid = to_regclass(name) WHERE pg_has_role(relowner, 'usage');
 DELETE FROM matriarch_import.locked_out;
 INSERT INTO matriarch_import.locked_out
 SELECT * FROM json_populate_recordset(NULL::matriarch_import.locked_out, {locked_out});
@@ -147,8 +145,9 @@ Words never_locked_out(const Sides& sides, Session& server) {
 
 std::string why_not_closable(const Sides& sides, Session& server) {
   const std::string databases = sql_array(sides.order.databases);
-  const Words roles = without(never_locked_out(sides, server), sides.order.left_out);
-  if (const Words in = server.ask_column(fmt::format(kSessionsOfRoles, databases, sql_array(roles))); !in.empty()) {
+  const Words roles = without(never_locked_out(sides, server), sides.order.may_stay);
+  if (const Words in = server.ask_column(fmt::format(kSessionsOfRoles, databases, sql_array(roles), kOfProvider));
+      !in.empty()) {
     return fmt::format(
         "{} has sessions of {}, which cannot be locked out. End them, and let applications log in as other roles",
         title_of(sides.order.open), some_of(in));
@@ -183,8 +182,8 @@ void hand_over(Sides& sides) {
     database.open().ask(database.claim() +
                         "UPDATE matriarch_import.state SET quiet_from = pg_current_wal_insert_lsn()");
     const std::string statements =
-        fmt::format(kTakeAlong, fmt::arg("sequences", as_json(database.open(), "matriarch_import.sequences()")),
-                    fmt::arg("locked_out", as_json(database.open(), "matriarch_import.locked_out")));
+        statement_that_copies_sequences(database) +
+        fmt::format(kTakeAlong, fmt::arg("locked_out", as_json(database.open(), "matriarch_import.locked_out")));
     database.await_mark(*mark++, pause.is_over() ? 0ms : limit);
     // This commit waits for the synchronous standbys. So they also have all that has arrived before it.
     database.closed().ask(database.claim() + statements);

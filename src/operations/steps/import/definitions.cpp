@@ -65,6 +65,11 @@ SELECT statement FROM (
     WHERE (setrole = 0 OR r.oid > 0) AND (setdatabase = 0 OR d.oid > 0)
 ) facts (turn, statement) ORDER BY turn, statement COLLATE "C")sql";
 
+constexpr const char* kDatabasesOfUsers = R"(
+SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate
+  AND datname !~ '^(rdsadmin|cloudsqladmin|alloydb(admin|metadata)|azure_(maintenance|sys))$'
+  AND datname NOT IN ('matriarch_pgbouncer', 'matriarch_import', 'matriarch_import_schema') ORDER BY 1)";
+
 // The names of these columns differ between versions.
 constexpr std::string_view kLocaleClause = R"(
 SELECT format('TEMPLATE template0 ENCODING %L LC_COLLATE %L LC_CTYPE %L', pg_encoding_to_char(encoding), datcollate, datctype)
@@ -229,6 +234,10 @@ std::string locale_clause(Session& session, int for_version) {
   return session.ask_one(fmt::format(kLocaleClause, for_version));
 }
 
+Words databases_of_users(Session& server) {
+  return server.ask_column(kDatabasesOfUsers);
+}
+
 bool has_contents(Session& session) {
   return !session
               .ask(
@@ -349,6 +358,8 @@ std::string stamp_of_definitions(Sides& sides) {
   Database& first = sides.databases.front();
   for (const Side side : kBothSides)
     stamps += joined(roles_and_databases(sides, first.at(side), sides.order.databases), "\n");
+  if (sides.order.takes_all || sides.order.open == Side::kTarget)
+    stamps += joined(databases_of_users(first.open()), "\n");
   // Those of the closed side change when we copy them.
   if (sides.is_superuser(sides.order.open))
     stamps += first.open().ask_one("SELECT sum(hashtextextended(rolpassword, oid::bigint)) FROM pg_authid");

@@ -7,6 +7,8 @@ namespace matriarch::operations::importing {
 
 // What follows the name in CREATE DATABASE, for one with the encoding and locale of the session's.
 std::string locale_clause(Session& session, int for_version);
+// Without templates, ours and a provider's.
+Words databases_of_users(Session& server);
 // Whether the session's database has anything that `initdb` has not made.
 bool has_contents(Session& session);
 // As SQL, without our own.

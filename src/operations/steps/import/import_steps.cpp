@@ -4,8 +4,10 @@
 #include "operations/steps/import/definitions.hpp"
 #include "operations/steps/import/first_copy.hpp"
 #include "operations/steps/import/materialized_views.hpp"
+#include "operations/steps/import/meaning.hpp"
 #include "operations/steps/import/obstacles.hpp"
 #include "operations/steps/import/replication.hpp"
+#include "operations/steps/import/sequences.hpp"
 #include "operations/steps/import/slots.hpp"
 #include "operations/steps/import/source_cluster.hpp"
 #include "operations/steps/steps.hpp"
@@ -14,7 +16,7 @@ namespace matriarch::operations {
 namespace importing {
 namespace {
 
-constexpr model::Milliseconds kLongestMove = 30s;
+constexpr model::Milliseconds kLongestMove = 30s, kLongestLastWait = 1min;
 
 // Makes a step of a function that takes the sides, or each database in turn.
 template <auto kWork>
@@ -26,6 +28,12 @@ template <void (*kWork)(Database&)>
 void in_each_database(const Node& node, const ImportOrder& order) {
   Sides sides(node, order);
   for (Database& database : sides.databases) kWork(database);
+}
+
+// The text of a value of money depends on a setting, so no row is copied before.
+void prepare_target(Sides& sides) {
+  await_settings(sides);
+  copy_definitions(sides);
 }
 
 // The source's agent would make a slot at once, and that must not be older than the publication. Until the subscription
@@ -67,6 +75,7 @@ void list_poolers(Sides& sides) {
 void analyze(Database& database) {
   tell_progress(database.name);
   database.closed().ask("ANALYZE", kLongestStep);
+  follow_sequences(database);
   forget_strays(database, database.closed().ask_one("SELECT pg_current_wal_insert_lsn()"));
 }
 
@@ -75,12 +84,14 @@ Words differences_without_rows(Sides& sides) {
   Words found;
   if (const std::string why = why_source_may_lose_commits(sides); !why.empty()) return {why};
   if (const std::string why = why_not_closable(sides, sides.databases.front().open()); !why.empty()) return {why};
+  if (const std::string why = why_databases_stay_behind(sides); !why.empty()) return {why};
   for (Database& database : sides.databases) {
     database.require_slot();
     std::ranges::move(obstacles_in(database, sides.order.open), std::back_inserter(found));
   }
   if (found.empty()) found = compare_definitions(sides);
   if (!found.empty()) return found;
+  if (const std::string why = why_settings_differ(sides); !why.empty()) return {why};
   if (const Words roles = copy_passwords(sides); !roles.empty())
     return {fmt::format("{} could not log in here. Set a password for each, as by psql's \\password", some_of(roles))};
   return {};
@@ -157,6 +168,31 @@ bool is_reached(Database& database, Side side) {
   return !ask(sides.login(side), "SELECT FROM pg_database WHERE datname = " + sql_literal(database.name)).empty();
 }
 
+void follow_once_more(Database& database) {
+  if (!is_followed(database)) return;
+  if (const std::string why = database.why_not_following(); !why.empty()) throw Failed(why);
+  database.await_mark(database.send_mark(), kLongestLastWait);
+  follow_sequences(database);
+}
+
+// What a cut would have done. What fails must not keep the copy closed, so it is told, as comments of SQL.
+void prepare_opening(Database& database, Words& lines) {
+  const auto attempt = [&](const std::function<void()>& work) {
+    if (const std::string why = failure_of(work); !why.empty())
+      lines.push_back(fmt::format("-- {}: mend this first: {}", database.name, first_line(why)));
+  };
+  attempt([&] {
+    tell_progress(database.name + ": setting the sequences");
+    Words unknown;
+    for (const Words& row : database.closed().ask("SELECT matriarch_import.advance_sequences()", kLongestStep))
+      unknown.push_back(row[0]);
+    if (!unknown.empty())
+      lines.push_back(fmt::format("-- {}: no column tells how far these sequences have come. Raise them first: {}",
+                                  database.name, joined(unknown, ", ")));
+  });
+  attempt([&] { fill_materialized_views(database); });
+}
+
 void end_subscriptions(Database& database) {
   for (const Side side : {Side::kTarget, Side::kSource}) {
     if (is_reached(database, side)) unsubscribe(database, side);
@@ -169,6 +205,7 @@ Remarks leave_sides(Sides& sides) {
   for (Database& database : sides.databases) {
     for (const Side side : kBothSides) {
       if (!is_reached(database, side) || !database.is_installed(side)) continue;
+      if (sides.order.without_source && sides.order.open == Side::kSource) prepare_opening(database, to_open.lines);
       for (const std::string& grant : database.at(side).ask_column("SELECT statement FROM matriarch_import.to_open"))
         to_open.lines.push_back(grant + ";");
       leave(database, side);
@@ -194,7 +231,7 @@ std::vector<StepWork> import_steps() {
   return {{step::kCheckImport, check_import},
           {step::kCheckMemberForImport, check_member},
           {step::kKeepSourcePassword, with_sides<&Sides::keep_passwords>},
-          {step::kCopyDefinitions, with_sides<copy_definitions>},
+          {step::kCopyDefinitions, with_sides<prepare_target>},
           {step::kSubscribe, with_sides<subscribe_to_all>},
           {step::kAwaitFirstCopy, with_sides<await_copy>},
           {step::kAnalyzeImport, in_each_database<importing::analyze>},
@@ -209,6 +246,7 @@ std::vector<StepWork> import_steps() {
           {step::kMoveClients, with_sides<move_clients>},
           {step::kOpenSide, in_each_database<open_side>},
           {step::kTurnReplication, with_sides<turn_replication>},
+          {step::kFollowOnceMore, in_each_database<follow_once_more>},
           {step::kUnsubscribe, in_each_database<end_subscriptions>},
           {step::kLeaveSides, with_sides<leave_sides>},
           {step::kDiscardCopy, with_sides<discard_copy>},

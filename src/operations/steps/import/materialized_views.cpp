@@ -19,12 +19,8 @@ WHERE setrole = (SELECT relowner FROM pg_class WHERE oid = {}::regclass)
   AND (context = 'user' AND name !~ 'timeout|transaction|encoding|conforming|synchronous|libraries'
     OR name IS NULL AND key LIKE '%.%') ORDER BY setdatabase)";
 
-}  // namespace
-
 // All are emptied first. One that reads another, perhaps through a function, fails until that has had its turn.
-void refresh_materialized_views(Database& database) {
-  Words views = database.open().ask_column(
-      "SELECT oid::regclass FROM pg_class WHERE relkind = 'm' AND relispopulated ORDER BY oid");
+void compute_views(Database& database, Words views) {
   if (views.empty()) return;
   Session& closed = database.closed();
   for (const std::string& view : views)
@@ -50,6 +46,21 @@ void refresh_materialized_views(Database& database) {
     };
     if (std::erase_if(views, is_refreshed) == 0) throw Failed(failure);
   }
+}
+
+Words views_that(bool have_rows, Session& session) {
+  return session.ask_column(fmt::format(
+      "SELECT oid::regclass FROM pg_class WHERE relkind = 'm' AND relispopulated = {} ORDER BY oid", have_rows));
+}
+
+}  // namespace
+
+void refresh_materialized_views(Database& database) {
+  compute_views(database, views_that(true, database.open()));
+}
+
+void fill_materialized_views(Database& database) {
+  compute_views(database, views_that(false, database.closed()));
 }
 
 }  // namespace matriarch::operations::importing

@@ -6,6 +6,7 @@
 #include "checks/words.hpp"
 #include "operations/steps/import/closing.hpp"
 #include "operations/steps/import/definitions.hpp"
+#include "operations/steps/import/meaning.hpp"
 #include "operations/steps/import/replication.hpp"
 #include "operations/steps/import/source_cluster.hpp"
 #include "system/file.hpp"
@@ -74,7 +75,8 @@ constexpr Finding kObstaclesOfStart[] = {
 };
 
 constexpr Finding kLosses[] = {
-    {"SELECT oid::regclass FROM pg_class WHERE relkind = 'r' AND relpersistence = 'u'",
+    {"SELECT format('%s (%s)', oid::regclass, pg_size_pretty(pg_table_size(oid))) FROM pg_class WHERE relkind = 'r' "
+     "AND relpersistence = 'u'",
      "the rows of unlogged tables: {}"},
     {"SELECT oid::regclass FROM pg_class WHERE relkind = 'm'",
      "the present rows of materialized views, which are computed anew: {}"},
@@ -109,14 +111,23 @@ constexpr std::string_view kTablesOfProvider = R"(
 SELECT c.oid::regclass, condition FROM pg_extension, unnest(extconfig, extcondition) AS config (listed, condition)
 JOIN pg_class c ON c.oid = listed WHERE relkind = 'r' AND NOT pg_has_role(relowner, 'usage'))";
 
-constexpr std::string_view kDatabasesOfSource = R"(
-SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate
-  AND datname !~ '^(rdsadmin|cloudsqladmin|alloydb(admin|metadata)|azure_(maintenance|sys)|matriarch_pgbouncer)$' ORDER BY 1)";
+// Where we are no superuser ourselves, these arrive as names only.
+constexpr std::string_view kRolesAboveUs = R"(
+SELECT rolname FROM pg_roles WHERE NOT current_setting('is_superuser')::bool AND (rolsuper OR rolname ~ '{}') ORDER BY 1)";
 
-// Where we are no superuser, whoever is one belongs to the provider.
-constexpr std::string_view kRolesOfProvider = R"(
-SELECT rolname FROM pg_roles WHERE NOT current_setting('is_superuser')::bool
-  AND (rolsuper OR rolname ~ '^(rds_|rds(repl|proxy)?admin$|rdstopmgr$|cloudsql|alloydb|azure_)') ORDER BY 1)";
+// What runs with its owner's rights, where that owner is no superuser, but has the name of this cluster's.
+constexpr std::string_view kWouldGainRights = R"(
+WITH owner AS (SELECT oid, rolbypassrls FROM pg_roles WHERE rolname = {} AND NOT rolsuper)
+SELECT ev_class::regclass::text  -- a view or a rule on a table with row security
+FROM pg_rewrite rule JOIN pg_class c ON c.oid = ev_class JOIN owner ON owner.oid = c.relowner
+  JOIN pg_depend ON classid = 'pg_rewrite'::regclass AND objid = rule.oid AND refclassid = 'pg_class'::regclass
+  JOIN pg_class guarded ON guarded.oid = refobjid AND guarded.relrowsecurity
+WHERE NOT rolbypassrls AND (guarded.relforcerowsecurity OR NOT pg_has_role(owner.oid, guarded.relowner, 'usage'))
+  AND NOT (ev_type = '1' AND coalesce(c.reloptions::text, '') ~ 'security_invoker=(t|on|y|1)')
+UNION
+SELECT p.oid::regprocedure::text FROM pg_proc p JOIN owner ON owner.oid = proowner
+WHERE prosecdef AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_proc'::regclass AND objid = p.oid AND deptype = 'e')
+ORDER BY 1)";
 
 constexpr std::string_view kLimitsOfTime = R"(SET search_path = pg_catalog;
 SELECT format('ALTER ROLE %I SET %s = 0', current_user, name) FROM pg_settings
@@ -161,6 +172,14 @@ std::int64_t number_from(Session& session, const std::string& expression) {
   return std::stoll(session.ask_one("SELECT " + expression));
 }
 
+// Every server has a database postgres, so that counts only with tables.
+Words databases_in_use(const Sides& sides, Side side, Session& server) {
+  Words names = databases_of_users(server);
+  const std::string tables = std::string(kWithImportedTables) + "SELECT FROM imported WHERE NOT is_extensions LIMIT 1";
+  if (has(names, "postgres") && ask(sides.login(side, "postgres"), tables).empty()) std::erase(names, "postgres");
+  return names;
+}
+
 // Reads the source by its connection string alone, and completes the plan.
 void make_plan(const Node& node, ImportOrder& order, ImportFindings& found) {
   Session source(Sides(node, order).remote_login(Side::kSource, {}));
@@ -177,17 +196,11 @@ void make_plan(const Node& node, ImportOrder& order, ImportFindings& found) {
   order.is_superuser = source.ask_one("SHOW is_superuser") == "on";
   order.has_way_back = source.ask_one(std::string(kMaySubscribe)) == "t";
 
-  const Words all = source.ask_column(std::string(kDatabasesOfSource));
+  const Words all = databases_of_users(source);
   if (const Words unknown = without(order.databases, all); !unknown.empty())
     throw Failed(fmt::format("the source has no database {}. It has: {}", some_of(unknown), some_of(all)));
-  if (order.databases.empty()) {
-    order.databases = all;
-    if (has(all, "postgres")) {
-      Session home(Sides(node, order).login(Side::kSource, "postgres"));
-      if (home.ask(std::string(kWithImportedTables) + "SELECT FROM imported WHERE NOT is_extensions").empty())
-        std::erase(order.databases, "postgres");
-    }
-  }
+  order.takes_all = order.databases.empty();
+  if (order.takes_all) order.databases = databases_in_use(Sides(node, order), Side::kSource, source);
   if (order.databases.empty()) throw Failed("the source has no database with tables");
   if (const Words rest = without(all, order.databases); !rest.empty())
     found.notes.push_back("These databases are not imported, and stay open: " + some_of(rest));
@@ -205,7 +218,8 @@ void make_plan(const Node& node, ImportOrder& order, ImportFindings& found) {
   const Words roles = source.ask_column("SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_'");
   if (const Words unknown = without(order.left_out, roles); !unknown.empty())
     throw Failed("--leave-out: the source has no role " + some_of(unknown));
-  std::ranges::copy(without(source.ask_column(std::string(kRolesOfProvider)), order.left_out),
+  order.may_stay = order.left_out;
+  std::ranges::copy(without(source.ask_column(fmt::format(kRolesAboveUs, kOfProvider)), order.left_out),
                     std::back_inserter(order.left_out));
   order.own_roles = target.ask_column("SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_' ORDER BY 1");
   const Words of_both = without(order.own_roles, without(order.own_roles, roles));
@@ -321,12 +335,13 @@ void describe_changes(Sides& sides, ImportFindings& found) {
     found.notes.emplace_back(
         "There is no way back after the cut. That needs a superuser at the source, or from PostgreSQL 16 on the role "
         "pg_create_subscription.");
-  found.losses.emplace_back("pg_hba and the server's settings, such as TimeZone: this cluster has its own");
+  found.losses.emplace_back(
+      "pg_hba, and the server's settings for memory, logs and the like: this cluster has its own");
   found.losses.emplace_back(order.is_superuser ? "passwords that are stored as MD5: set them here before the cut"
                                                : "the passwords, which we cannot read: set them here before the cut");
   found.notes.push_back(fmt::format(
       "The source cannot be closed to {}. The cut is refused while they have sessions in these databases, and a later "
-      "write of theirs is RISK.",
+      "write of theirs is RISK. If one is your provider's, name it by --leave-out now.",
       some_of(never_locked_out(sides, sides.databases.front().at(Side::kSource)))));
 }
 
@@ -335,8 +350,13 @@ void describe_changes(Sides& sides, ImportFindings& found) {
 Words obstacles_in(Database& database, Side side) {
   Words lines;
   add_findings(database, side, kObstacles, lines);
-  if (!lines.empty()) return lines;  // what follows reads the tables
   Session& session = database.at(side);
+  const std::string& superuser = database.sides.node.settings.postgresql.superuser.username;
+  if (const Words names = session.ask_column(fmt::format(kWouldGainRights, sql_literal(superuser))); !names.empty())
+    lines.push_back(fmt::format(
+        "{}: {} is a superuser here, so its views and functions would gain rights. Give these another owner: {}",
+        database.name, superuser, joined(names, ", ")));
+  if (!lines.empty()) return lines;  // what follows reads the tables
   for (const std::string& table : names_from(database, side, kWithFullIdentity)) {
     if (const std::string why = refusal_of(session, "EXPLAIN SELECT DISTINCT * FROM ONLY " + table); !why.empty())
       lines.push_back(
@@ -356,6 +376,20 @@ Words obstacles_in(Database& database, Side side) {
           database.name, row[0]));
   }
   return lines;
+}
+
+// One that both sides have, somebody has taken along by hand.
+std::string why_databases_stay_behind(Sides& sides) {
+  const ImportOrder& order = sides.order;
+  if (order.open == Side::kSource && !order.takes_all) return {};
+  Database& first = sides.databases.front();
+  const Words names = without(without(databases_in_use(sides, order.open, first.open()), order.databases),
+                              databases_in_use(sides, other(order.open), first.closed()));
+  if (names.empty()) return {};
+  return fmt::format(
+      "Only {} has these databases, and the import does not have them: {}. Drop them, or stop their writers and copy "
+      "them by pg_dump --create",
+      title_of(order.open), joined(names, ", "));
 }
 
 ImportFindings check_import(const Node& node, const ImportOrder& asked) {
@@ -382,6 +416,7 @@ ImportFindings check_import(const Node& node, const ImportOrder& asked) {
   describe_changes(sides, found);
   check_source_cluster(sides, found);
   found.plan = static_cast<const ImportPlan&>(order);
+  plan_settings(sides, found);
   return found;
 }
 
@@ -410,6 +445,12 @@ Remarks check_member(const Node& node, const ImportOrder& order) {
                                           database.name, library, why));
     }
     bytes += std::stoull(source.ask_one("SELECT pg_database_size(current_database())"));
+  }
+  for (const auto& [name, value] : order.settings) {
+    if (const std::string why =
+            refusal_of(own, fmt::format("SELECT set_config('{}', {}, true)", name, sql_literal(value)));
+        !why.empty())
+      lacks.lines.push_back(fmt::format("the source's {} cannot be set here ({}). Install what it lacks", name, why));
   }
   if (const std::uint64_t room = must(system::free_space(node.data())); room < bytes)
     lacks.lines.push_back(fmt::format("the source has {}, and only {} are free here. Make room",

@@ -13,4 +13,7 @@ Remarks check_member(const Node& node, const ImportOrder& order);
 // What logical replication cannot carry in that database, each with its remedy.
 Words obstacles_in(Database& database, Side side);
 
+// Names the databases that the open side has got since the start; empty: there are none.
+std::string why_databases_stay_behind(Sides& sides);
+
 }  // namespace matriarch::operations::importing

@@ -4,6 +4,7 @@
 
 #include "model/backoff.hpp"
 #include "operations/steps/import/closing.hpp"
+#include "operations/steps/import/sequences.hpp"
 #include "operations/steps/import/slots.hpp"
 
 namespace matriarch::operations::importing {
@@ -176,6 +177,7 @@ void watch_database(Database& database, system::Wait& launch, Replication& seen)
   for (std::string why; !(why = database.why_not_following()).empty();) {
     if (!launch.again()) throw Failed(why);
   }
+  follow_sequences(database);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <boost/algorithm/string/replace.hpp>
 
+#include "operations/steps/import/sequences.hpp"
 #include "postgres/connection/host_names.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "setup/node_file.hpp"
@@ -155,7 +156,7 @@ bool Database::is_installed(Side side) {
 void Database::install(Side side) {
   if (is_installed(side)) return;
   // The target gets its mark by the first copy.
-  at(side).ask(fmt::format(kOurSchema, fmt::arg("id", sql_literal(sides.order.id))) +
+  at(side).ask(fmt::format(kOurSchema, fmt::arg("id", sql_literal(sides.order.id))) + ";" + kAdvanceSequences +
                (side == Side::kSource ? "; INSERT INTO matriarch_import.mark VALUES (0)" : ""));
 }
 
@@ -264,6 +265,8 @@ std::string Sides::for_program(Side side, const std::string& database, const Scr
 
 std::string Sides::for_subscription(Side side, const std::string& database, int version) const {
   Login publisher = remote_login(side, database);
+  // From 15 on a subscriber asks for these by itself.
+  publisher["options"] = "-c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3";
   if (side == Side::kTarget) return postgres::render_with_password(publisher, version);
   publisher["passfile"] = kPassfile;
   return postgres::render(publisher, version);

@@ -14,6 +14,8 @@ namespace matriarch::operations::importing {
 // Of that database and schema, and of the publication and the role by which the source subscribes.
 inline constexpr const char* kOurName = "matriarch_import";
 inline constexpr const char* kForComparison = "matriarch_import_schema";  // a database, while schemas are compared
+// The roles of hosted services, as a regular expression. Being a superuser does not make a role one of them.
+inline constexpr const char* kOfProvider = "^(rds_|rds(repl|proxy)?admin$|rdstopmgr$|cloudsql|alloydb|azure_|azuresu$)";
 inline constexpr const char* kLockNotAvailable = "55P03";
 // For a lock behind which applications wait. Autovacuum gives way after deadlock_timeout, a second by default.
 inline constexpr model::Milliseconds kFirstPatience = 50ms, kLongestPatience = 1600ms;
