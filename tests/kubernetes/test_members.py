@@ -61,11 +61,16 @@ def test_no_pods_remove_no_member_and_one_empty_pod_founds_nothing(main):
 
 
 def test_a_lost_majority_is_recovered_by_one_command(main):
+    main.install({"replicas": 3})
+    main.wait_whole()
     survivor = main.primary()
     assert "the majority is not lost" in main.try_matriarch(survivor, "store", "recover", "--force")
     with main.written_to("two volumes of three are lost"):
         lost = sorted(set(main.pods()) - {survivor})
         main.lose_volumes(*lost)
-        until(lambda: "store recover" in (told := main.try_matriarch(survivor, "status")) and "systemctl" not in told, 90, "status names the command")
+        until(lambda: len(main.pods()) == 3, 90, "they are back")
+        until(lambda: all("running" in main.pods()[name]["status"].get("containerStatuses", [{"state": {}}])[0]["state"] for name in lost), 90, "they run")
+        until(lambda: "store recover" in main.try_matriarch(survivor, "store", "status"), 90, "the command is named")
+        assert "matriarch store status" in (told := main.try_matriarch(survivor, "status")) and "systemctl" not in told
         main.matriarch(survivor, "store", "recover", "--force")
     main.wait_content()

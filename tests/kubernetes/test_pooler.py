@@ -100,7 +100,7 @@ def test_no_client_waits_for_a_lost_primary(main):
     environment = os.environ | variables | {"PGHOSTADDR": pooler_elsewhere()}
     psql = ["psql", "-X", url.replace(":5432/", ":6432/"), "-c"]
     with subprocess.Popen([*psql, "SELECT pg_sleep(600)"], env=environment) as waiting:
-        until(lambda: main.service().query("SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), 20, "the statement runs")
+        until(lambda: main.service().query("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), 20, "the statement runs")
         main.kubernetes.power_off(host)
         try:
             assert waiting.wait(30) != 0

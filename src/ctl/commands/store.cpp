@@ -70,11 +70,15 @@ std::string objection_to_recovery(Context& context, const StoreOperations& store
   const std::string rival = checks::sign_of_another_primary(facts, context.settings().name.text);
   if (!rival.empty()) return rival + ": mend the network, or first stop its service and its PostgreSQL";
   // Their stores run, and would elect a primary of their own once they reach each other.
+  // Hosts that have come back empty elect none.
   std::vector<std::string> living;
+  bool has_data = false;
   for (const MemberFacts& member : facts.members) {
-    if (member.name != context.settings().name.text && member.live.there && member.live.store_ended.empty()) living.push_back(member.name);
+    if (member.name == context.settings().name.text || !member.live.there || !member.live.store_ended.empty()) continue;
+    living.push_back(member.name);
+    has_data = has_data || !member.live.system_id.empty();
   }
-  if (living.empty() || 2 * (living.size() + 1) <= facts.members.size()) return {};
+  if (!has_data || 2 * (living.size() + 1) <= facts.members.size()) return {};
   return fmt::format("the majority is not lost: the agents of {} answer, and only their stores cannot be reached. Mend the network", fmt::join(living, ", "));
 }
 
