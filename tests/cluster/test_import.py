@@ -63,7 +63,8 @@ def test_cut_back_cut_and_finish_lose_nothing_and_leave_nothing(build):
         assert not is_open(source.port) and target.ask(privileges) == before
         assert source.ask(OURS) == target.ask(OURS) == []
         assert "matriarch_import" not in target.do("show-config")
-        written = [path for node in target.nodes for path in node.directory.rglob("*") if path.is_file() and node.data not in path.parents]
+        beside_data = [place for node in target.nodes for place in node.directory.iterdir() if place != node.data]  # a standby may be dropping a database
+        written = [path for place in beside_data for path in (place, *place.rglob("*")) if path.is_file()]
         written += [path for node in target.nodes for path in node.data.glob("base/pgsql_tmp/*")]
         assert [path for path in written if b"s0urce" in path.read_bytes()] == []
         assert target.do("events").count("a cut was made") == 3

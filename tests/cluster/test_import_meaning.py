@@ -84,3 +84,11 @@ def test_finish_leaves_the_closed_side_up_to_date(build):
         target.ask("INSERT INTO orders (token) SELECT generate_series(1, 100000); SELECT setval('spare', 900)", user="app")
         target.do("import", "finish", "--force")
         assert source.ask("SELECT count(*), (SELECT last_value FROM spare) FROM orders") == [(100000, 900)]
+
+
+def test_the_sources_password_reaches_neither_wal_nor_a_backup(build):
+    with sides(build) as (source, target):
+        start(source, target)
+        target.ask("CHECKPOINT")
+        files = [path for path in target.wait_leader().data.rglob("*") if path.is_file() and "pgsql_tmp" not in path.parts]
+        assert any("pg_wal" in path.parts for path in files) and [path for path in files if b"s0urce" in path.read_bytes()] == []

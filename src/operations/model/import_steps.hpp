@@ -31,10 +31,13 @@ struct ImportPlan {
   bool takes_all = false;   // the operator has named no databases
   Words may_stay;           // the operator's part of `left_out`: their sessions do not keep a cut from being made
   Texts settings;           // of the source's server, which this cluster takes over
+  // The SourceOffer is encrypted with it. That lies in the data and this in the store, so neither a backup nor the
+  // store has the password. Empty: it is not encrypted.
+  std::string key;
 };
 BOOST_DESCRIBE_STRUCT(ImportPlan, (),
                       (source, databases, left_out, own_roles, allows_full_identity, source_version, is_superuser,
-                       has_way_back, is_cluster, takes_all, may_stay, settings))
+                       has_way_back, is_cluster, takes_all, may_stay, settings, key))
 
 // The slot of the database with that index has this name on both sides.
 inline std::string import_slot(std::size_t index) {

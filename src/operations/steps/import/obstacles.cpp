@@ -9,6 +9,7 @@
 #include "operations/steps/import/meaning.hpp"
 #include "operations/steps/import/replication.hpp"
 #include "operations/steps/import/source_cluster.hpp"
+#include "setup/node_file.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations::importing {
@@ -416,6 +417,7 @@ ImportFindings check_import(const Node& node, const ImportOrder& asked) {
   describe_changes(sides, found);
   check_source_cluster(sides, found);
   found.plan = static_cast<const ImportPlan&>(order);
+  found.plan.key = must(setup::make_password());
   plan_settings(sides, found);
   return found;
 }

@@ -2,6 +2,8 @@
 
 #include <boost/algorithm/string/replace.hpp>
 
+#include "net/base64.hpp"
+#include "net/stream_cipher.hpp"
 #include "operations/steps/import/sequences.hpp"
 #include "postgres/connection/host_names.hpp"
 #include "postgres/formats/session_options.hpp"
@@ -89,6 +91,13 @@ ALTER ROLE matriarch_import SET statement_timeout = 0;
 ALTER ROLE matriarch_import SET idle_in_transaction_session_timeout = 0;
 ALTER ROLE matriarch_import SET default_transaction_read_only = off;
 ALTER ROLE matriarch_import LOGIN REPLICATION BYPASSRLS PASSWORD {verifier})";
+
+// The password for the way back is new at each writing, and so serves as the nonce.
+std::string through_cipher(const ImportOrder& order, const std::string& way_back, std::string bytes) {
+  auto result = net::apply_cipher(order.key, way_back, std::move(bytes));
+  if (!result) throw Failed("OpenSSL cannot encrypt or decrypt the source's password");
+  return std::move(*result);
+}
 
 }  // namespace
 
@@ -217,7 +226,10 @@ const Words& Sides::passwords() const {
 }
 
 SourceOffer Sides::offer() const {
-  return decode<SourceOffer>(model::read_json_object(order.offer.empty() ? passwords().at(0) : order.offer));
+  std::string text = order.offer.empty() ? passwords().at(0) : order.offer;
+  if (order.offer.empty() && !order.key.empty())
+    text = through_cipher(order, passwords().at(1), net::base64_decode(text).value_or(""));
+  return decode<SourceOffer>(model::read_json_object(text));
 }
 
 Login Sides::remote_login(Side side, const std::string& database) const {
@@ -300,8 +312,10 @@ void Sides::keep_passwords() const {
   const std::string way_back = must(setup::make_password());
   const auto verifier = ours.connection().encrypt_password(kOurName, way_back, "scram-sha-256");
   if (!verifier) throw Failed("the password for the way back could not be encrypted");
-  ours.ask(fmt::format(kOurDatabase, fmt::arg("source", sql_literal(order.offer)),
-                       fmt::arg("way_back", sql_literal(way_back)), fmt::arg("verifier", sql_literal(*verifier))));
+  const std::string kept =
+      order.key.empty() ? order.offer : net::base64_encode(through_cipher(order, way_back, order.offer));
+  ours.ask(fmt::format(kOurDatabase, fmt::arg("source", sql_literal(kept)), fmt::arg("way_back", sql_literal(way_back)),
+                       fmt::arg("verifier", sql_literal(*verifier))));
 }
 
 void Sides::note_made(std::string_view kind, const Words& names) const {
