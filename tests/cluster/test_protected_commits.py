@@ -109,6 +109,13 @@ def test_a_start_that_fails_with_it_is_repeated_without(herd):
         assert not is_protected(standby) and "with it, PostgreSQL ended" in causes(herd)["commits_unprotected"]
 
 
+def test_another_library_that_is_taken_out_between_two_tries_is_not_blamed_on_it(herd):
+    with open(herd.replicas()[0].data / "postgresql.auto.conf", "a") as settings:
+        settings.write("shared_preload_libraries = not_installed\n")
+    with started_by(herd, 'sed -i /not_installed/d "$2/postgresql.auto.conf"') as standby:
+        assert is_protected(standby) and "commits_unprotected" not in causes(herd)
+
+
 def test_one_failed_start_is_not_blamed_on_it(herd):
     """As when somebody's `pg_ctl restart` holds the lock file for a moment."""
     with started_by(herd, '{ mkdir "$2.has-failed" && exit 1; }') as standby:

@@ -9,6 +9,7 @@ namespace matriarch::postgres {
 struct Preload {
   std::string argument;  // the postmaster's last
   std::string variable;  // for its environment
+  bool operator==(const Preload&) const = default;
 };
 
 // Finds the library, and loads it on trial. Nothing: it is not asked for, or node().library_trouble says why it cannot

@@ -280,6 +280,8 @@ asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const Start
   }
   if (derives) with = co_await attempt_with_small_buffers(site, request, preload, with);
   if (!preload || !with.gave_up) co_return with.outcome;
+  // The site's own libraries are in our argument. If one of those was the cause, it may have been taken out meanwhile.
+  if (const auto anew = co_await prepare_commit_library(*site); anew && anew != preload) co_return with.outcome;
   site->set_state(request.state);
   note_library_trouble(*site, "with it, " + with.outcome.error().what);
   const Attempt without = co_await attempt_start(site, request, written->arguments, std::nullopt);
