@@ -43,6 +43,10 @@ true
     "MATRIARCH_EMBEDDED_SECRET" "storeSecret" -}}
 {{- with get ($.Values.secrets | default dict) $key -}}{{- $_ := set $data $variable (b64enc .) -}}{{- end -}}
 {{- end -}}
+{{- /* Pods of 0.4.0 read it at each start, and that chart had this default. */ -}}
+{{- if and $data (include "matriarch.earlierPods" . | fromJsonArray) -}}
+{{- $data = merge $data (dict "PATRONI_RESTAPI_USERNAME" (b64enc "operator")) -}}
+{{- end -}}
 {{- if and $data (not .Values.existingSecret) -}}{{ toJson $data }}{{- end -}}
 {{- end -}}
 

@@ -23,3 +23,13 @@ data:
       "api_has_tls" (not (empty (include "matriarch.apiHasTls" .)))
       "most_pods" (int (include "matriarch.mostPods" .))
       | toPrettyJson | nindent 4 }}
+{{- $earlier := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-node") }}
+{{- if and $earlier (include "matriarch.earlierPods" . | fromJsonArray) }}
+---
+# A Pod of 0.4.0 mounts it again when its host has restarted. The next upgrade takes this away.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-node
+data: {{ toJson $earlier.data }}
+{{- end }}
