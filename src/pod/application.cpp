@@ -14,11 +14,14 @@ namespace {
 
 using operations::sql_literal;
 
+constexpr const char* kOwnersPasswordFile = "app-password";
 constexpr const char* kMarkOfOwner = "matriarch: app.owner of the values";
 
 std::string password_of_owner(Pod& pod, const Application& app) {
   const auto make = [](const Secret& present) {
-    return present["password"].empty() ? Texts{{"password", must(setup::make_password())}} : Texts();
+    if (!present["password"].empty()) return Texts();
+    const std::string kept = read_own(kOwnersPasswordFile);
+    return Texts{{"password", kept.empty() ? must(setup::make_password()) : kept}};
   };
   const Secret secret = app.secret.empty() ? pod.api.fill(pod.release + "-app", make) : pod.api.secret(app.secret);
   std::string password = without_line_end(secret["password"]);
@@ -57,6 +60,12 @@ void make_database(operations::Session& session, const Application& app) {
 }
 
 }  // namespace
+
+void keep_owners_password(Pod& pod) {
+  if (pod.values().app.database.empty()) return;
+  const std::string password = pod.api.secret(pod.release + "-app")["password"];
+  if (!password.empty()) write_own(kOwnersPasswordFile, password);
+}
 
 void follow_application(Pod& pod, const model::Settings& settings) {
   const Values values = pod.values();

@@ -93,6 +93,7 @@ class Follower {
     attempt([&] {
       if (follow_poolers(pod_)) reload();
     });
+    attempt([&] { keep_owners_password(pod_); });
     const model::Settings settings = own_settings();
     if (!is_member(settings)) return look_as_stranger(settings);
     must_start_anew_ = is_of_retired_store(pod_, settings) || lacks_founding_conditions(settings);

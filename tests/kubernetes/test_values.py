@@ -63,6 +63,16 @@ def test_an_application_gets_a_database_and_a_url(main):
     assert as_application(main, new) == ("shop", "Shop & Co") and "authentication failed" in as_application(main, url)
 
 
+def test_secrets_that_were_deleted_come_back_as_they_were(main):
+    def secrets():
+        return main.secret("app"), main.secret("passwords"), main.secret("authority").get("ca.key")
+    before = secrets()
+    main.kubectl("delete", "secret", "main-app", "main-passwords", "main-authority")
+    main.install()
+    until(lambda: secrets() == before, 60, "all three are as before")
+    assert as_application(main, before[0]["url"]) == ("shop", "Shop & Co")
+
+
 def test_a_setting_that_needs_a_restart_comes_into_force_and_goes_again(main):
     before = uids(main)
     main.matriarch("main-0", "edit-config", "--force", "--pg=work_mem=7MB", "--pg=lock_timeout=9s")
