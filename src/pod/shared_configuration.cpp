@@ -3,9 +3,12 @@
 #include "checks/limits.hpp"
 #include "checks/operation.hpp"
 #include "model/json_fields.hpp"
+#include "model/letter_case.hpp"
+#include "operations/steps/session.hpp"
 #include "pod/node_file.hpp"
 #include "pod/owned_keys.hpp"
 #include "pod/start.hpp"
+#include "postgres/rehearsal/inventory.hpp"
 #include "settings/yaml.hpp"
 #include "system/file.hpp"
 #include "system/wait.hpp"
@@ -54,6 +57,21 @@ void restart_in_place(Pod& pod, const std::string& name) {
   throw Failed(fmt::format("{} does not serve with the lower limit after its restart", name));
 }
 
+// No member would start again with it. An update of the image may bring it, and the next primary looks again.
+void require_libraries(const json::object& patch) {
+  Texts parameters;
+  for (const auto& [name, value] : model::object_at(model::object_at(patch, "postgresql"), "parameters")) {
+    if (value.is_string()) parameters[model::lower(std::string(name))] = value.get_string();
+  }
+  if (parameters.empty() || parameters.contains("dynamic_library_path")) return;
+  operations::Session session(own_login(own_settings()));
+  for (const Words& row : session.ask(postgres::query_for_libraries(session.connection(), parameters))) {
+    if (row[0] == "library" && row[2].empty() && parameters.contains(row[3]))
+      throw Failed(
+          fmt::format("`config` is not applied: the image lacks the library {}, which {} names", row[1], row[3]));
+  }
+}
+
 }  // namespace
 
 bool all_serve(Pod& pod, const model::Cluster& cluster) {
@@ -68,6 +86,7 @@ void apply_configuration(Pod& pod, const model::Cluster& cluster) {
   const json::object patch =
       patch_between(before, with_values(before, wanted_configuration(pod.values(), written_node_file())));
   if (patch.empty()) return;
+  require_libraries(patch);
   const operations::Scratch scratch;
   const fs::path file = scratch.path() / "config";
   must(system::write_atomically(file, settings::to_yaml(patch)));

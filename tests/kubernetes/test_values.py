@@ -101,11 +101,12 @@ def test_a_lowered_limit_needs_no_switchover(main):
     assert timeline(main) == before and longest_pause(writer) < LONGEST_PAUSE_S
 
 
-def test_a_setting_with_which_no_server_starts_is_taken_back(main):
+def test_a_library_that_the_image_lacks_is_not_applied(main):
     with main.written_to("a library that is not there is named, and a rollback follows") as writer:
         good = main.values["config"]
         main.install({"config": {"postgresql": {"parameters": good["postgresql"]["parameters"] | {"shared_preload_libraries": "missing"}}}})
         until(lambda: "cannot follow the values" in main.try_matriarch(main.primary(), "status"), 180, "status names it")
+        assert "missing" not in main.matriarch(main.primary(), "show-config"), "no member could start again"
         main.install({"config": good})
         main.wait_content()
     assert longest_pause(writer) < LONGEST_PAUSE_S

@@ -235,6 +235,12 @@ Probed without_login(const Site& site, const QueryError& error, bool is_retry) {
 
 }  // namespace
 
+std::string query_for_libraries(const Connection& connection, const std::map<std::string, std::string>& parameters) {
+  FileSettings files;
+  for (const auto& [name, value] : parameters) files[name].value = value;
+  return libraries_query(connection, files, {});
+}
+
 asio::awaitable<Probed> take_inventory(Site& site, std::shared_ptr<InventoryMemory> memory, bool is_retry) {
   const auto connection = co_await Connection::open(rehearsal_conninfo(site), deadline_in(kRehearsalPatience));
   if (!connection) co_return without_login(site, connection.error(), is_retry);

@@ -17,6 +17,10 @@ struct InventoryMemory {
   std::string fingerprint_key;
 };
 
+// For settings that are not in force yet. Rows of kind, name, size and the setting; the library is missing where the
+// kind is "library" and there is no size.
+std::string query_for_libraries(const Connection& connection, const std::map<std::string, std::string>& parameters);
+
 // REQUIRES: one at a time for each `memory`.
 asio::awaitable<Probed> take_inventory(Site& site, std::shared_ptr<InventoryMemory> memory, bool is_retry);
 
