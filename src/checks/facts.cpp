@@ -42,7 +42,9 @@ Answered read_answer(const json::object& patroni, const json::object& own) {
   answer.receivers = model::field_at<std::vector<Receiver>>(patroni, "replication");
   for (const auto& reason : model::object_at(patroni, "pending_restart_reason")) {
     answer.settings_that_wait.emplace_back(reason.key());
-    if (lowers_a_limit(reason.key(), reason.value())) answer.waits_for_lower_limit = true;
+    if (lowers_a_limit(reason.key(), model::text_at(reason.value(), "old_value"),
+                       model::text_at(reason.value(), "new_value")))
+      answer.waits_for_lower_limit = true;
   }
   read_agent(answer.own, answer);
   return answer;

@@ -24,8 +24,10 @@ Words members_with(Pending kind, const model::Cluster& cluster) {
   Words names;
   for (const auto& [name, member] : cluster.members) {
     if (std::ranges::any_of(model::object_at(member.data, "pending_restart_reason"), [&](const auto& reason) {
+          const bool lowers = checks::lowers_a_limit(reason.key(), model::text_at(reason.value(), "old_value"),
+                                                     model::text_at(reason.value(), "new_value"));
           return is_parameter_of_values(cluster.configuration(), reason.key()) &&
-                 checks::lowers_a_limit(reason.key(), reason.value()) == (kind == Pending::kLoweredLimit);
+                 lowers == (kind == Pending::kLoweredLimit);
         }))
       names.push_back(name.text);
   }

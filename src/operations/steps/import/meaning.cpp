@@ -19,6 +19,9 @@ constexpr std::string_view kSettingsWithMeaning[] = {
     // Text search.
     "default_text_search_config", "gin_fuzzy_search_limit"};
 
+// Values of pg_settings.source.
+constexpr std::string_view kSourcesOfOneLogin[] = {"user", "database user", "client"};
+
 // No operator and no literal, since this session has the site's settings.
 constexpr const char* kAllSettings = "SELECT name, setting, source FROM pg_catalog.pg_settings";
 
@@ -50,7 +53,7 @@ void take_settings(const std::vector<Words>& rows, ServerSettings& settings) {
   for (const Words& row : rows) {
     const std::string &name = row.at(0), &source = row.at(2);
     if (!std::ranges::contains(kSettingsWithMeaning, name) || source == "database" || source == "global") continue;
-    if (source != "user" && source != "database user" && source != "client")
+    if (!std::ranges::contains(kSourcesOfOneLogin, source))
       settings.values[name] = row.at(1);
     else if (!has(settings.hidden, name))
       settings.hidden.push_back(name);

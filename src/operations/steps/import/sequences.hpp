@@ -1,13 +1,10 @@
-// Replication carries no sequences. A cut takes them along; these are for a side that is opened without one.
+// Replication carries no sequences. A cut takes them along, and between cuts they follow, for a side may be opened
+// without one.
 #pragma once
 
 #include "operations/steps/import/sides.hpp"
 
 namespace matriarch::operations::importing {
-
-// Makes matriarch_import.advance_sequences(). That sets each sequence beyond the numbers in the columns that draw on
-// it, and returns those on which none does.
-extern const char* const kAdvanceSequences;
 
 // SQL for the closed side, which gives its sequences the present values of the open one.
 std::string statement_that_copies_sequences(Database& database);

@@ -4,7 +4,6 @@
 
 #include "net/base64.hpp"
 #include "net/stream_cipher.hpp"
-#include "operations/steps/import/sequences.hpp"
 #include "postgres/connection/host_names.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "setup/node_file.hpp"
@@ -72,6 +71,38 @@ BEGIN
       RETURN NEXT name;
     EXCEPTION WHEN lock_not_available THEN NULL;
     END;
+  END LOOP;
+END $$)";
+
+// Sets each sequence beyond the numbers in the columns that draw on it, and returns those on which none does.
+constexpr const char* kAdvanceSequences = R"(
+CREATE FUNCTION matriarch_import.advance_sequences() RETURNS SETOF text LANGUAGE plpgsql AS $$
+DECLARE counter record; place record; edge bigint;
+BEGIN
+  FOR counter IN
+    SELECT seqrelid::regclass AS name, sign(seqincrement)::int AS direction, seqmin, seqmax
+    FROM pg_sequence JOIN pg_class c ON c.oid = seqrelid
+    WHERE relpersistence <> 't' AND pg_has_role(relowner, 'usage') ORDER BY 1
+  LOOP
+    FOR place IN
+      SELECT attrelid::regclass AS name, attname
+      FROM pg_attribute JOIN pg_class c ON c.oid = attrelid JOIN pg_type t ON t.oid = atttypid
+      WHERE relkind IN ('r', 'p') AND relpersistence <> 't'
+        AND coalesce(nullif(typbasetype, 0), atttypid) = ANY (ARRAY['int2', 'int4', 'int8', 'numeric']::regtype[])
+        AND (attrelid, attnum) IN (
+          SELECT refobjid, refobjsubid FROM pg_depend  -- OWNED BY, or an identity
+          WHERE classid = 'pg_class'::regclass AND objid = counter.name AND refclassid = 'pg_class'::regclass
+          UNION
+          SELECT adrelid, adnum FROM pg_depend JOIN pg_attrdef d ON d.oid = objid AND classid = 'pg_attrdef'::regclass
+          WHERE refclassid = 'pg_class'::regclass AND refobjid = counter.name)
+    LOOP
+      EXECUTE format('SELECT %s(%I)::bigint FROM %s WHERE %2$I BETWEEN $1 AND $2',
+                     CASE counter.direction WHEN 1 THEN 'max' ELSE 'min' END, place.attname, place.name)
+        INTO edge USING counter.seqmin, counter.seqmax;
+      EXECUTE format('SELECT setval($1, $2) FROM %s WHERE ($2::numeric - last_value) * $3 >= 0', counter.name)
+        USING counter.name, edge, counter.direction;
+    END LOOP;
+    IF NOT FOUND THEN RETURN NEXT counter.name::text; END IF;
   END LOOP;
 END $$)";
 
