@@ -65,6 +65,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   endforeach()
   # It collects its garbage from 128 MB on, which the headers alone exceed.
   add_compile_options(--param=ggc-min-heapsize=786432)
+else()
+  # Beast 1.81 uses std::aligned_storage, and Clang blames whoever instantiates it. GCC still tells of our own uses.
+  target_compile_options(matriarch_warnings INTERFACE -Wno-deprecated-declarations)
 endif()
 
 set(MATRIARCH_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize=")

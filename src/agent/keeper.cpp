@@ -78,7 +78,7 @@ asio::awaitable<void> Keeper::run() {
   state_ = world_.guardian.resumable_lease();
   if (state_.outcome == LeaseOutcome::kReleased) {
     // The keys that an earlier life left would stand in the way of this one.
-    if (state_.session.valid()) co_await store_->close_session(state_.session, call_timeout());
+    if (state_.session.valid()) (void)co_await store_->close_session(state_.session, call_timeout());
     state_ = {};
   }
   publish(true);
@@ -101,7 +101,7 @@ asio::awaitable<void> Keeper::run() {
   if (!close_session_ || !state_.session.valid()) co_return;
   // Won when the end had been decided already: the key goes with the session, and the next run of the agent must not count on it.
   if (holding()) end_leadership();
-  co_await store_->close_session(state_.session, call_timeout());
+  (void)co_await store_->close_session(state_.session, call_timeout());
 }
 
 asio::awaitable<void> Keeper::ensure_session() {

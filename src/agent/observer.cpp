@@ -154,12 +154,12 @@ asio::awaitable<void> Observer::run_fence_command(model::LeaderKey key) {
 }
 
 asio::awaitable<void> Observer::probe_full_size(model::MemberName name) {
-  constexpr model::Milliseconds kPatience{1'000}, kInARowWithin{20'000};
+  constexpr model::Milliseconds kForFullSize{1'000}, kInARowWithin{20'000};
   const auto view = world_.store.view();
   const model::Member* member = view ? view->find(name) : nullptr;
   const Instant sent_at = world_.clock.now();
   ports::PeerAddress address{.name = name, .api_url = member != nullptr ? member->api_url : ""};
-  const bool is_lost = co_await world_.peers.loses_large_packets(std::move(address), kPatience);
+  const bool is_lost = co_await world_.peers.loses_large_packets(std::move(address), kForFullSize);
   std::erase_if(full_size_probes_, [&](const auto& probe) { return probe.second.sent_at + kInARowWithin < sent_at; });
   model::FullSizeProbe& probe = full_size_probes_[name];
   probe = {.sent_at = sent_at, .lost = is_lost ? probe.lost + 1 : 0};

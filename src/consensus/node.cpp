@@ -336,11 +336,11 @@ asio::awaitable<void> Node::Impl::introduce_itself() {
     const auto known = nodes.find(id);
     if (replica->status().leader_id != 0 && knows(id) && (known == nodes.end() || known->second != as_node())) {
       machine::Command command{.body = machine::SetNode{as_node()}};
-      co_await proposer->propose(std::move(command), Clock::now() + kIntroduceTime);
+      (void)co_await proposer->propose(std::move(command), Clock::now() + kIntroduceTime);
     }
     if (replica->status().leader_id != 0 && knows(id) && membership::site_of(replica->machine(), id) != settings.site) {
       auto command = machine::put({.key = membership::site_key(settings.name), .value = settings.site});
-      co_await proposer->propose(std::move(command), Clock::now() + kIntroduceTime);
+      (void)co_await proposer->propose(std::move(command), Clock::now() + kIntroduceTime);
     }
     co_await leadership.wait_until(Clock::now() + kIntroduceTime);
   }

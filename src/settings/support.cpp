@@ -201,8 +201,8 @@ void keep_until_restart(const json::object& running, json::object& read_again, C
 }
 
 std::optional<std::string> nearest(std::string_view word, const std::vector<std::string>& names) {
-  constexpr std::size_t kLongest = 64;  // nobody mistypes a name of this length, and the distance costs the product
-  if (word.size() > kLongest) return std::nullopt;
+  constexpr std::size_t kLongestName = 64;  // nobody mistypes a name of this length, and the distance costs the product
+  if (word.size() > kLongestName) return std::nullopt;
   std::optional<std::string> best;
   std::size_t least = std::max<std::size_t>(1, word.size() / 3) + 1;
   for (const std::string& name : names) {

@@ -76,7 +76,7 @@ ports::Reply SimPatroni::answer_failsafe() {
 // ---- the loop ------------------------------------------------------------------------------------------------------
 
 asio::awaitable<void> SimPatroni::run() {
-  co_await postgres_.attach();
+  (void)co_await postgres_.attach();
   while (!wants_stop_) {
     const Instant began = clock_.now();
     co_await cycle();
@@ -155,7 +155,7 @@ void SimPatroni::arm_watchdog() {
 }
 
 asio::awaitable<void> SimPatroni::publish(const Cluster& cluster) {
-  co_await postgres_.refresh(settings_.timing.retry_timeout / 2);
+  (void)co_await postgres_.refresh(settings_.timing.retry_timeout / 2);
   const auto node = postgres_.node();
   if (!session_.valid()) co_return;
   boost::json::object document{{"conn_url", fmt::format("postgres://{}:5432/postgres", name_.text)}, {"api_url", fmt::format("http://{}:8008/patroni", name_.text)},
@@ -250,7 +250,7 @@ asio::awaitable<void> SimPatroni::lead(const Cluster& cluster) {
 }
 
 asio::awaitable<void> SimPatroni::write_history() {
-  co_await postgres_.read_history({});
+  (void)co_await postgres_.read_history({});
   const auto file = postgres_.node()->history;
   if (!file || file->lines.empty()) co_return;
   auto lines = file->lines;

@@ -94,7 +94,6 @@ class SimStore : public ports::Store {
   std::shared_ptr<const model::Cluster> view_;
   std::function<void()> changed_, also_changed_;
   bool sending_ = false, changed_since_ = false;
-  mutable bool was_connected_ = false;
   Instant last_read_began_{};
 };
 

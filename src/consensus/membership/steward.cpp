@@ -290,7 +290,7 @@ asio::awaitable<Reply> Steward::answer(AskRemove asked) {
     if (!promoted) co_return reply_for(promoted.error());
   }
   const auto begin = [&](raft::Replica::Changed done) { replica_.transfer(0, std::move(done)); };
-  co_await change(begin);
+  (void)co_await change(begin);
   next_transfer_ = Clock::now() + kTransferPause;
   co_return verdict(Reply::Verdict::kTryLater, "handing over leadership first");
 }
@@ -304,7 +304,7 @@ asio::awaitable<Reply> Steward::take_out(std::uint64_t id) {
   log_(LogLevel::kInfo, fmt::format("member {:x} was taken out of the cluster", id));
   heard_.erase(id);
   machine::Command command{.body = machine::RemoveNode{.raft_id = id}};
-  co_await proposer_.propose(std::move(command), Clock::now() + kProposeTime);
+  (void)co_await proposer_.propose(std::move(command), Clock::now() + kProposeTime);
   bell_.ring();
   co_return verdict(Reply::Verdict::kDone);
 }
@@ -369,7 +369,7 @@ asio::awaitable<void> Steward::tidy() {
   const auto& machine = replica_.machine();
   if (machine.cluster_id() != cluster_id_) {
     machine::Command command{.body = machine::SetClusterId{.id = cluster_id_, .replaces = was_recovered_ ? machine.cluster_id() : 0}};
-    co_await proposer_.propose(std::move(command), Clock::now() + kProposeTime);
+    (void)co_await proposer_.propose(std::move(command), Clock::now() + kProposeTime);
   }
   const auto members = replica_.members();
   std::uint32_t level = machine::kFeatureLevel;
@@ -379,14 +379,14 @@ asio::awaitable<void> Steward::tidy() {
   }
   if (!may_still_go_back(level) && level > machine.feature_level()) {
     machine::Command command{.body = machine::SetFeatureLevel{.level = level}};
-    co_await proposer_.propose(std::move(command), Clock::now() + kProposeTime);
+    (void)co_await proposer_.propose(std::move(command), Clock::now() + kProposeTime);
   }
   // What is known of nodes that are members no longer (their removal was cut short) goes too.
   for (const auto& [id, node] : machine.nodes()) {
     const auto gone = id;
     if (std::any_of(members.begin(), members.end(), [&](const raft::Member& member) { return member.id == gone; })) continue;
     machine::Command command{.body = machine::RemoveNode{.raft_id = gone}};
-    co_await proposer_.propose(std::move(command), Clock::now() + kProposeTime);
+    (void)co_await proposer_.propose(std::move(command), Clock::now() + kProposeTime);
     break;  // the map has changed
   }
 }

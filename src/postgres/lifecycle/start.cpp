@@ -127,7 +127,7 @@ asio::awaitable<void> make_postmaster(std::shared_ptr<Site> site, std::shared_pt
   auto launched = co_await site->launcher.launch(std::move(request));
   if (launched && (!birth->is_awaited || fences != site->fences)) {
     // Whoever wanted it was cancelled, or the fence came and could not see it.
-    co_await kill_server(*launched, site->directory.real_path, deadline_in(model::Milliseconds(1000)));
+    (void)co_await kill_server(*launched, site->directory.real_path, deadline_in(model::Milliseconds(1000)));
     launched = std::unexpected(std::string("PostgreSQL was killed while it was being started"));
   }
   birth->outcome = std::move(launched);
