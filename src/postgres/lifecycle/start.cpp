@@ -127,8 +127,8 @@ asio::awaitable<void> make_postmaster(std::shared_ptr<Site> site, std::shared_pt
   auto launched = co_await site->launcher.launch(std::move(request));
   if (launched && (!birth->is_awaited || fences != site->fences)) {
     // Whoever wanted it was cancelled, or the fence came and could not see it.
-    (void)co_await kill_server(*launched, site->directory.real_path, deadline_in(model::Milliseconds(1000)));
-    launched = std::unexpected(std::string("PostgreSQL was killed while it was being started"));
+    const auto killed = co_await kill_server(*launched, site->directory.real_path, deadline_in(model::Milliseconds(1000)));
+    launched = std::unexpected(killed ? std::string("PostgreSQL was killed while it was being started") : "its start was called off, but it has not ended: " + killed.error());
   }
   birth->outcome = std::move(launched);
   site->postmaster.state_changed.notify_all();

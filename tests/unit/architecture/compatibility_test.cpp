@@ -19,7 +19,7 @@ TEST(Compatibility, VariablesOfTheProcessAreThoseOfTheCode) {
   const std::string text = sources_of("", {"environment.cpp"});
   Names in_code = matches_in(text, R"xx((?:[gs]etenv\(|number_in_environment\(|variable\((?:environment(?:_|\(\))?, )?)"([A-Z_0-9]+)")xx");
   for (const auto& name : matches_in(text, R"xx("((?:MATRIARCH|MATRIARCHCTL|PATRONI|PATRONICTL)_[A-Z_]+)")xx")) in_code.insert(name);
-  for (const auto& name : matches_in(text, R"xx(kReleaseVariable = "([A-Z_]+)")xx")) in_code.insert(name);
+  for (const auto& name : matches_in(text, R"xx(k\w+Variable = "([A-Z_]+)")xx")) in_code.insert(name);
   for (const auto& name : matches_in(text, R"xx("([A-Z_]+)=")xx")) in_code.insert(name);
   for (const auto& name : matches_in(text, R"xx(\{"\w+", "(PG[A-Z]+)", ")xx")) in_code.insert(name);
   for (const char* not_for_people : {"MATRIARCH_GUARDED", "MATRIARCH_ASIDE_", "PATRONI_CONFIGURATION", "PATRONI_NAME", "PATRONI_POSTGRESQL_BIN_DIR"}) in_code.erase(not_for_people);  // a mark; of the configuration

@@ -172,7 +172,12 @@ void follow_once_more(Database& database) {
   if (!is_followed(database)) return;
   if (const std::string why = database.why_not_following(); !why.empty()) throw Failed(why);
   database.await_mark(database.send_mark(), kLongestLastWait);
-  follow_sequences(database);
+  // No later look makes up for this one.
+  for (auto wait = waiting(5s, 200ms); !follow_sequences(database);) {
+    if (!wait.again())
+      throw Failed(database.name +
+                   ": a sequence is locked, or differs between the sides, so the sequences were not copied");
+  }
 }
 
 // What a cut would have done. What fails must not keep the copy closed, so it is told, as comments of SQL.

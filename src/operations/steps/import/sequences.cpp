@@ -20,14 +20,16 @@ std::string statement_that_copies_sequences(Database& database) {
 }
 
 // It holds a lock on each sequence that it has read, so it must not wait for one.
-void follow_sequences(Database& database) {
+bool follow_sequences(Database& database) {
   const std::string patience = fmt::format("SET LOCAL lock_timeout = {}; ", kFirstPatience.count());
   try {
     const std::string values = database.open().ask_one(patience + kSequencesAsJson);
     database.closed().ask(database.claim() + patience + fmt::format(kSetSequences, sql_literal(values)));
+    return true;
   } catch (const QueryFailed& failure) {
     // Locked, dropped meanwhile, or with bounds that were changed on one side only so far.
     if (!has({kLockNotAvailable, "42P01", "22003"}, failure.sqlstate)) throw;
+    return false;
   }
 }
 

@@ -8,7 +8,7 @@ namespace matriarch::operations::importing {
 
 // SQL for the closed side, which gives its sequences the present values of the open one.
 std::string statement_that_copies_sequences(Database& database);
-// Runs that, unless an application is changing a sequence's definition just now.
-void follow_sequences(Database& database);
+// Runs that, unless an application is changing a sequence's definition just now. Returns whether it has.
+bool follow_sequences(Database& database);
 
 }  // namespace matriarch::operations::importing
