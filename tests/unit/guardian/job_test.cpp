@@ -86,7 +86,7 @@ RC_GTEST_PROP(JobProperty, AnyBytesYieldAJobOrAComplaint, ()) {
   }
   text.resize(*rc::gen::inRange<std::size_t>(0, text.size() + 1));
   const auto job = parse_job(text);
-  RC_ASSERT(job.has_value() || !job.error().empty());
+  if (!job) RC_ASSERT(!job.error().empty());  // RC_ASSERT would compute both sides of an ||
 }
 
 }  // namespace
