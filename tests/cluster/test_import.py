@@ -40,6 +40,7 @@ def test_cut_back_cut_and_finish_lose_nothing_and_leave_nothing(build):
         privileges = "SELECT array(SELECT unnest(datacl)::text ORDER BY 1) FROM pg_database WHERE datname = 'shop'"
         before = source.ask(privileges)
         moves = system.owned_directory(target.work / "moves") / "log"
+        target.do("edit-config", "--force", "-p", "log_statement=ddl")  # where the password must not get
         with Customer(source, target) as customer:
             start(source, target)
             assert not is_open(target.port)
@@ -428,6 +429,7 @@ def test_a_server_is_lost_in_each_phase(build, lost):
         target.wait_healthy()
 
     with sides(build, size=3) as (source, target):
+        target.do("edit-config", "--force", "-s", "matriarch.failover.backoff_after=0")  # for so many failovers in a row
         with Customer(source, target) as customer:
             for number in range(2, 7):
                 lose_in(number, "start", *target.naming(source))

@@ -167,15 +167,15 @@ Done copy_definitions(SimMember& member, json::object request) {
   co_return json::object();
 }
 
-Done subscribe(SimMember& member, json::object request) {
+Done publish(SimMember& member, json::object request) {
   Work work(member, request);
   co_await work.change(Side::kSource, [](SideData& side) { side.is_installed = true; });
-  co_await work.change(Side::kTarget, [](SideData& side) { side.is_subscribed = true; });
   co_return json::object();
 }
 
-Done await_first_copy(SimMember& member, json::object request) {
+Done copy_rows(SimMember& member, json::object request) {
   Work work(member, request);
+  co_await work.change(Side::kTarget, [](SideData& side) { side.is_subscribed = true; });
   co_await work.catch_up(200);
   co_return json::object();
 }
@@ -248,8 +248,8 @@ constexpr SimStep model_of(Step<ImportOrder, Result> step, Done (*run)(SimMember
 }
 
 constexpr std::array kSteps{model_of(step::kCopyDefinitions, copy_definitions),
-                            model_of(step::kSubscribe, subscribe),
-                            model_of(step::kAwaitFirstCopy, await_first_copy),
+                            model_of(step::kPublish, publish),
+                            model_of(step::kCopyRows, copy_rows),
                             model_of(step::kAnalyzeImport, moment),
                             model_of(step::kMakeImportSlots, moment),
                             model_of(step::kTryWayBack, moment),

@@ -5,6 +5,7 @@
 #include "ctl/operations/console.hpp"
 #include "model/host_port.hpp"
 #include "model/json_text.hpp"
+#include "model/quantity.hpp"
 #include "operations/steps/import/source_login.hpp"
 
 namespace matriarch::ctl {
@@ -13,6 +14,8 @@ namespace {
 using operations::Import;
 using operations::Side;
 using operations::Word;
+
+constexpr std::int64_t kMostJobs = 64;
 
 struct SourceOptions {
   std::optional<std::string> from, password_file, offer_file;
@@ -126,7 +129,11 @@ std::string question_for(const Import& import, const Word& word) {
   if (word.what == Word::What::kRollback && !import.was_cut)
     return word.without_source ? "Abandon the import?" : "Abandon the import, and drop the copy in this cluster?";
   const bool is_final = !import.has_way_back || word.without_way_back;
-  return fmt::format("Compare both sides, and then close {} and open {}?{}", title_of(import.open),
+  const std::string replacing = word.copy_anew.empty()
+                                    ? ""
+                                    : fmt::format("All rows of {} on {} will be replaced. ",
+                                                  fmt::join(word.copy_anew, ", "), title_of(other(import.open)));
+  return fmt::format("{}Compare both sides, and then close {} and open {}?{}", replacing, title_of(import.open),
                      title_of(other(import.open)), is_final ? " There will be no way back." : "");
 }
 
@@ -148,7 +155,15 @@ int pass_on_to_import(Context& context, const Word& word, std::optional<Side> wa
   });
 }
 
-void declare_move(Arguments& arguments, Word& word) {
+void declare_cut(Arguments& arguments, Word& word) {
+  arguments
+      .option("--copy-anew", word.copy_anew,
+              "Empty this table on the closed side, and copy it again before the comparison; may be repeated",
+              "DATABASE.SCHEMA.TABLE")
+      .option("--without-standby", word.without_standbys,
+              "Do not wait until this standby of the open side has replayed the closing, as for a delayed one. By "
+              "its application_name or address; may be repeated",
+              "NAME");
   arguments.option(
       "--move-clients", word.move_clients,
       "A line of shell that the primary runs while both sides are closed, with MATRIARCH_CLIENTS_TO set to "
@@ -203,7 +218,13 @@ int run_import_start(Context& context, Words words) {
   bool force = false;
   Arguments arguments(context);
   declare_source(arguments, options);
-  arguments.flag("--force", force, "Do not ask").parse(std::move(words));
+  std::optional<std::string> jobs;
+  arguments.option("--jobs", jobs, "How many tables are read, or indexes built, at a time [default: 4]", "INTEGER")
+      .flag("--force", force, "Do not ask")
+      .parse(std::move(words));
+  const std::int64_t number = jobs ? model::parse_integer(*jobs).value_or(0) : options.import.jobs;
+  if (number < 1 || number > kMostJobs) arguments.fail(fmt::format("--jobs takes a number from 1 to {}.", kMostJobs));
+  options.import.jobs = static_cast<int>(number);
   if ((options.password_file == "-" || options.offer_file == "-") && !force && !context.is_dry_run())
     arguments.fail("With stdin in use nothing can be asked: add --force.");
   if (options.is_given()) read_source(context, arguments, options);
@@ -215,7 +236,7 @@ int run_import_cut(Context& context, Words words) {
   Word word{.what = Word::What::kCut};
   bool force = false;
   Arguments arguments(context);
-  declare_move(arguments, word);
+  declare_cut(arguments, word);
   arguments.flag("--without-way-back", word.without_way_back, "The source does not follow this cluster afterwards")
       .flag("--force", force, "Do not ask")
       .parse(std::move(words));
@@ -226,7 +247,7 @@ int run_import_back(Context& context, Words words) {
   Word word{.what = Word::What::kRollback};
   bool force = false;
   Arguments arguments(context);
-  declare_move(arguments, word);
+  declare_cut(arguments, word);
   arguments
       .flag("--without-source", word.without_source, "Before the first cut: the source is gone, and the copy stays")
       .flag("--force", force, "Do not ask")

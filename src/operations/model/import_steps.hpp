@@ -34,10 +34,11 @@ struct ImportPlan {
   // The SourceOffer is encrypted with it. That lies in the data and this in the store, so neither a backup nor the
   // store has the password. Empty: it is not encrypted.
   std::string key;
+  int jobs = 4;  // how many tables are read, or indexes built, at a time
 };
 BOOST_DESCRIBE_STRUCT(ImportPlan, (),
                       (source, databases, left_out, own_roles, allows_full_identity, source_version, is_superuser,
-                       has_way_back, is_cluster, takes_all, may_stay, settings, key))
+                       has_way_back, is_cluster, takes_all, may_stay, settings, key, jobs))
 
 // The slot of the database with that index has this name on both sides.
 inline std::string import_slot(std::size_t index) {
@@ -80,8 +81,12 @@ struct ImportOrder : ImportPlan {
   std::string proof;              // see Comparison
   std::string move_clients;       // the site's command
   bool without_source = false;
+  Words without_standbys = {};  // of the open side, by name or address: the cut does not wait for them
+  Words copy_anew = {};         // as DATABASE.SCHEMA.TABLE
 };
-BOOST_DESCRIBE_STRUCT(ImportOrder, (ImportPlan), (id, epoch, open, cluster, offer, proof, move_clients, without_source))
+BOOST_DESCRIBE_STRUCT(ImportOrder, (ImportPlan),
+                      (id, epoch, open, cluster, offer, proof, move_clients, without_source, without_standbys,
+                       copy_anew))
 
 struct ImportFindings {
   ImportPlan plan;
@@ -124,10 +129,10 @@ inline constexpr Step<ImportOrder, ImportFindings> kCheckImport{"check-import", 
 inline constexpr Step<ImportOrder, Remarks> kCheckMemberForImport{"check-member-for-import", Guard::kOnFiles};
 inline constexpr Step<ImportOrder> kKeepSourcePassword{"keep-source-password", Guard::kOfOperation};
 inline constexpr Step<ImportOrder> kCopyDefinitions{"copy-definitions", Guard::kOfOperation};
-inline constexpr Step<ImportOrder> kSubscribe{"subscribe", Guard::kOfOperation};
-inline constexpr Step<ImportOrder> kAwaitFirstCopy{"await-first-copy", Guard::kOfOperation};
+inline constexpr Step<ImportOrder, Remarks> kPublish{"publish", Guard::kOfOperation};
+inline constexpr Step<ImportOrder> kCopyRows{"copy-rows", Guard::kOfOperation};
 inline constexpr Step<ImportOrder> kAnalyzeImport{"analyze-import", Guard::kOfOperation};
-inline constexpr Step<ImportOrder> kMakeImportSlots{"make-import-slots", Guard::kOfOperation};
+inline constexpr Step<ImportOrder, Remarks> kMakeImportSlots{"make-import-slots", Guard::kOfOperation};
 inline constexpr Step<ImportOrder> kTryWayBack{"try-way-back", Guard::kOfOperation};
 inline constexpr Step<ImportOrder, Replication> kWatchImport{"watch-import", Guard::kOfOperation};
 inline constexpr Step<ImportOrder> kListPoolers{"list-poolers-of-source", Guard::kOfOperation};

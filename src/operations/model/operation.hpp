@@ -153,6 +153,7 @@ struct Import : ImportPlan {
   Words obstacles;   // while it is checked
   // While it cuts.
   std::string proof, move_clients;
+  Words without_standbys, copy_anew;
   bool may_have_moved = false;  // noted before the site's command runs
   int cuts_tried = 0;
   std::string no_cut;  // why the last one was refused or called off
@@ -161,7 +162,8 @@ struct Import : ImportPlan {
 };
 BOOST_DESCRIBE_STRUCT(Import, (ImportPlan),
                       (task, open, has_password, was_cut, must_turn, without_source, failures, obstacles, proof,
-                       move_clients, may_have_moved, cuts_tried, no_cut, stalled, strays, shut))
+                       move_clients, without_standbys, copy_anew, may_have_moved, cuts_tried, no_cut, stalled, strays,
+                       shut))
 
 // The primary goes to the other site. The record is that of the site which gives it up.
 struct SiteMove {

@@ -3,6 +3,8 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
+#include <mutex>
+
 #include "postgres/files/data_directory.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/text.hpp"
@@ -82,7 +84,9 @@ Scratch::~Scratch() {
 }
 
 void tell_progress(const std::string& text) {
+  static std::mutex mutex;
   static std::string told;
+  const std::scoped_lock lock(mutex);
   if (std::exchange(told, text) != text) fmt::print(stderr, "{}\n", postgres::one_line(text));
 }
 

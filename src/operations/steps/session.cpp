@@ -11,7 +11,7 @@ template <typename T>
 T answer_to(boost::asio::io_context& io, boost::asio::awaitable<postgres::QueryResult<T>> work) {
   postgres::QueryResult<T> answer = net::result_of(io, std::move(work));
   if (!answer) throw QueryFailed(answer.error().what, answer.error().sqlstate);
-  return std::move(*answer);
+  if constexpr (!std::is_void_v<T>) return std::move(*answer);
 }
 
 }  // namespace
@@ -30,6 +30,19 @@ std::vector<Words> Session::ask(const std::string& sql, model::Milliseconds limi
 
 void Session::run_with(const std::string& sql, const std::string& value, model::Milliseconds limit) {
   answer_to(io_, connection_->query(sql, std::vector<std::string>{value}, postgres::deadline_in(limit)));
+}
+
+void Session::pipe_to(Session& target, const std::string& reading, const std::string& writing,
+                      const std::function<void(std::size_t)>& passed, model::Milliseconds limit) {
+  const postgres::Deadline deadline = postgres::deadline_in(limit);
+  answer_to(target.io_, target.connection_->begin_copy(writing, deadline));
+  answer_to(io_, connection_->begin_copy(reading, deadline));
+  for (bool has_ended = false; !has_ended;) {
+    std::string rows = answer_to(io_, connection_->read_copy(deadline));
+    has_ended = rows.empty();
+    passed(rows.size());
+    answer_to(target.io_, target.connection_->write_copy(std::move(rows), deadline));
+  }
 }
 
 Words Session::ask_column(const std::string& sql) {

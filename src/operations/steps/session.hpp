@@ -26,6 +26,10 @@ class Session {
   // The first value of each row, and that of the first row.
   Words ask_column(const std::string& sql);
   std::string ask_one(const std::string& sql) { return ask(sql).at(0).at(0); }
+  // The data of a COPY TO STDOUT among the statements `reading` goes to a COPY FROM STDIN among those of `writing`,
+  // which ends well only if all of `reading` has. `passed` is told the bytes of each piece, and may throw.
+  void pipe_to(Session& target, const std::string& reading, const std::string& writing,
+               const std::function<void(std::size_t)>& passed, model::Milliseconds limit);
   // For what the agent does on a connection of its own. Throws Failed.
   postgres::Connection& connection() { return *connection_; }
   template <typename Outcome>

@@ -54,7 +54,9 @@ ImportOrder order_of(const Turn& turn) {
           is_check || operation.phase == Phase::kKeep ? operation.unwritten.secret : "",
           import.proof,
           import.move_clients,
-          import.without_source};
+          import.without_source,
+          import.without_standbys,
+          import.copy_anew};
 }
 
 template <typename Result>
@@ -100,7 +102,12 @@ void refuse_for_obstacles(Turn& turn) {
   for (const auto& [name, lacks] : turn.results(step::kCheckMemberForImport)) {
     for (const std::string& line : lacks.lines) obstacles.push_back(fmt::format("{}: {}", name, line));
   }
-  if (!obstacles.empty()) throw Failed(fmt::format("this is in the way:\n  - {}", fmt::join(obstacles, "\n  - ")));
+  if (!obstacles.empty()) {
+    const std::string all = fmt::format("this is in the way:\n  - {}", fmt::join(obstacles, "\n  - "));
+    if (fit_for_record(all) == all) throw Failed(all);
+    say_list(turn, "This is in the way:", obstacles);
+    throw Failed("what is listed above is in the way");
+  }
   // Whoever leads does the work from here on, so no member is waited for.
   turn.operation.members.clear();
   turn.operation.primary.clear();
@@ -117,6 +124,12 @@ json::object settings_of_source(const Turn& turn) {
 Rows take_settings_of_source() {
   return patch_configuration("settings", settings_of_source).when([](const Turn& turn) {
     return !turn.as<Import>().settings.empty();
+  });
+}
+
+Rows ask_leader_and_warn(Step<ImportOrder, Remarks> step) {
+  return ask_leader(step).then([step](Turn& turn) {
+    for (const std::string& line : turn.result(step).lines) turn.warn(line);
   });
 }
 
@@ -243,6 +256,7 @@ void take_comparison(Turn& turn) {
   }
   if (!comparison.differences.empty()) return refuse_cut(turn, joined(comparison.differences, "\n"));
   import.strays.clear();
+  import.copy_anew.clear();
   turn.say(comparison.summary);
   if (import.open == Side::kTarget && !import.is_superuser)
     turn.say("The source has its own passwords. Any that you have changed here, change there too.");
@@ -427,6 +441,8 @@ bool give_import_new_task(const Word& word, Turn& turn) {
       finishes ? Task::kFinish : task_that_opens(word.what == What::kCut ? Side::kTarget : Side::kSource, turn);
   import.move_clients = word.move_clients.value_or(import.move_clients);
   import.has_way_back &= !word.without_way_back;
+  import.without_standbys = word.without_standbys;
+  import.copy_anew = word.copy_anew;
   if (task == import.task && task != Task::kFollow) return true;  // it goes on where it is
   import.proof.clear();
   import.no_cut.clear();
@@ -467,12 +483,12 @@ Table import_table() {
                .needs_command = [](const Operation&) { return true; }},
               {kForward, kPrepare, "copy the settings, the roles and the schemas",
                Rows{take_settings_of_source(), ask_leader(step::kCopyDefinitions)}, kCopies},
-              {kForward, kEnrol, "publish the source's tables, and subscribe to them", ask_leader(step::kSubscribe),
-               kCopies},
-              {kForward, kCopy, "copy the rows", ask_leader(step::kAwaitFirstCopy), kCopies},
+              {kForward, kEnrol, "publish the source's tables", ask_leader_and_warn(step::kPublish), kCopies},
+              {kForward, kCopy, "copy the rows, build the indexes, and subscribe to the changes",
+               ask_leader(step::kCopyRows), kCopies},
               {kForward, kAnalyze, "gather statistics", ask_leader(step::kAnalyzeImport), kCopies},
               {kForward, kReserve, "prepare the way back, with slots that outlast a failover",
-               Rows{patch_configuration("slots", slots_of_import<true>), ask_leader(step::kMakeImportSlots),
+               Rows{patch_configuration("slots", slots_of_import<true>), ask_leader_and_warn(step::kMakeImportSlots),
                     ask_leader(step::kTryWayBack).or_warn().when(has_way_back),
                     act("follow", [](Turn& turn) { begin(turn, Task::kFollow); })},
                kCopies},

@@ -15,6 +15,7 @@ struct Word {
   // Of an import.
   std::optional<std::string> move_clients = {};
   bool without_way_back = false, without_source = false;
+  Words without_standbys = {}, copy_anew = {};
 };
 
 }  // namespace matriarch::operations

@@ -149,7 +149,13 @@ asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, std::vecto
                                   : PQsendQueryParams(connection_.get(), sql.c_str(), static_cast<int>(values.size()),
                                                       nullptr, values.data(), nullptr, nullptr, 0);
   if (sent == 0) co_return std::unexpected(broken(false));
+  auto rows = co_await read_results(deadline);
+  if (is_in_copy_) co_return std::unexpected(broken(false));
+  co_return rows;
+}
 
+asio::awaitable<QueryResult<Rows>> Connection::read_results(Deadline deadline) {
+  is_in_copy_ = false;
   usable_ =
       false;  // until the last result was read: a cancelled coroutine leaves a connection that is good for nothing
   const bool flushed = co_await flush(deadline);
@@ -170,7 +176,8 @@ asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, std::vecto
       // libpq adds that the connection is closed, which would hide that the statement may be repeated.
       if (outcome || !is_conflict(outcome.error())) outcome = std::unexpected(read_error(result.get()));
     } else if (status != PGRES_COMMAND_OK && status != PGRES_EMPTY_QUERY) {
-      co_return std::unexpected(broken(false));  // COPY: nothing here asks for it
+      is_in_copy_ = true;
+      co_return outcome;
     }
   }
   if (PQstatus(connection_.get()) != CONNECTION_OK) {
@@ -194,6 +201,49 @@ asio::awaitable<QueryResult<std::vector<NamedRow>>> Connection::query_by_name(st
     for (std::size_t i = 0; i < row.size(); ++i) cells[columns_.at(i)] = row[i].value_or("");
   }
   co_return named;
+}
+
+asio::awaitable<QueryResult<void>> Connection::begin_copy(std::string sql, Deadline deadline) {
+  if (PQsendQuery(connection_.get(), sql.c_str()) == 0) co_return std::unexpected(broken(false));
+  const auto rows = co_await read_results(deadline);
+  if (!rows) co_return std::unexpected(rows.error());
+  if (!is_in_copy_) co_return std::unexpected(QueryError{.what = "no COPY has begun"});
+  co_return QueryResult<void>();
+}
+
+asio::awaitable<QueryResult<std::string>> Connection::read_copy(Deadline deadline) {
+  constexpr std::size_t kEnough = 128U << 10U;
+  std::string rows;
+  bool has_just_read = false;
+  while (is_in_copy_ && rows.size() < kEnough) {
+    char* data = nullptr;
+    const int size = PQgetCopyData(connection_.get(), &data, 1);
+    const std::unique_ptr<char, void (*)(void*)> row(data, PQfreemem);
+    if (size > 0) {
+      rows.append(row.get(), static_cast<std::size_t>(size));
+      has_just_read = false;
+    } else if (size == 0) {
+      bool ready = true;  // more is usually there, and to try costs less than to wait
+      if (std::exchange(has_just_read, true)) ready = co_await wait_ready(*socket_, Socket::wait_read, deadline);
+      if (!ready || PQconsumeInput(connection_.get()) == 0) co_return std::unexpected(broken(!ready));
+    } else if (const auto rest = co_await read_results(deadline); !rest) {
+      co_return std::unexpected(rest.error());
+    }
+  }
+  co_return rows;
+}
+
+asio::awaitable<QueryResult<void>> Connection::write_copy(std::string data, Deadline deadline) {
+  if (data.empty()) {
+    if (PQputCopyEnd(connection_.get(), nullptr) != 1) co_return std::unexpected(broken(false));
+    const auto rest = co_await read_results(deadline);
+    co_return rest.transform([](const Rows&) {});
+  }
+  if (PQputCopyData(connection_.get(), data.data(), static_cast<int>(data.size())) != 1)
+    co_return std::unexpected(broken(false));
+  const bool flushed = co_await flush(deadline);
+  if (!flushed) co_return std::unexpected(broken(true));
+  co_return QueryResult<void>();
 }
 
 asio::awaitable<QueryResult<void>> Connection::await_first_wal(std::string command, Deadline deadline) {

@@ -56,6 +56,14 @@ class Connection {
   // For START_REPLICATION: succeeds when the first WAL has come. Afterwards the connection can only be dropped.
   asio::awaitable<QueryResult<void>> await_first_wal(std::string command, Deadline deadline);
 
+  // Statements among which is one COPY TO STDOUT or FROM STDIN. Its data is then read, or written, to its end. The
+  // statements after it run then, and their failure is that of the last call.
+  asio::awaitable<QueryResult<void>> begin_copy(std::string sql, Deadline deadline);
+  // Whole rows; empty at the end.
+  asio::awaitable<QueryResult<std::string>> read_copy(Deadline deadline);
+  // Empty data is the end. If the connection is dropped before, nothing of it is kept.
+  asio::awaitable<QueryResult<void>> write_copy(std::string data, Deadline deadline);
+
   int server_version() const;
   std::string password() const;  // that it logged in with
   int backend_pid() const;
@@ -73,6 +81,8 @@ class Connection {
   asio::awaitable<bool> establish(Deadline deadline);
   asio::awaitable<bool> flush(Deadline deadline);
   asio::awaitable<bool> await_result(Deadline deadline);
+  // Those of what was sent, up to the last or to the beginning of a COPY.
+  asio::awaitable<QueryResult<Rows>> read_results(Deadline deadline);
   QueryError broken(bool timed_out);
 
   asio::any_io_executor executor_;
@@ -80,6 +90,7 @@ class Connection {
   std::optional<asio::posix::stream_descriptor> socket_;  // a duplicate of libpq's, which closes its own
   std::vector<std::string> columns_;                      // of the last rows
   bool usable_ = false;
+  bool is_in_copy_ = false;
 };
 
 }  // namespace matriarch::postgres

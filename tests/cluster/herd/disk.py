@@ -1,7 +1,11 @@
 """A disk that can be made to hang: a file system whose block device is a file of another one, which is frozen."""
+import fcntl
 import os
+import struct
 import subprocess
 from contextlib import contextmanager
+
+from . import system
 
 
 def is_possible():
@@ -22,6 +26,19 @@ def file_system(image, place):
         yield place
     finally:
         run("umount", "-l", place)
+
+
+@contextmanager
+def without_power(image, place):
+    """Nothing more reaches that file system. Whoever uses it has to end inside. Afterwards it is mounted again."""
+    shutdown, without_flushing_the_log = 0x8004587D, 2  # linux/ext4.h
+    descriptor = os.open(place, os.O_RDONLY)
+    fcntl.ioctl(descriptor, shutdown, struct.pack("I", without_flushing_the_log))
+    os.close(descriptor)
+    yield
+    system.wait_until(lambda: subprocess.run(["umount", place]).returncode == 0, 20, "it is unmounted")
+    system.wait_until(lambda: not subprocess.check_output(["losetup", "-j", image]), 20, "its loop device is free")
+    run("mount", "-o", "loop", image, place)
 
 
 @contextmanager

@@ -68,9 +68,9 @@ def is_open(port, database="shop"):
 class Source:
     """The role `app` owns the data. `mover` is a superuser, or has what a hosted service gives."""
 
-    def __init__(self, herd, version=None, is_hosted=False, databases=("shop",)):
+    def __init__(self, herd, version=None, is_hosted=False, databases=("shop",), place=None):
         self.programs, self.port = programs_of(version), herd.ports.take()
-        self.directory = system.owned_directory(herd.work / "source")
+        self.directory = system.owned_directory((place or herd.work) / "source")
         self.log = self.directory / "log"
         self.run("initdb", "-D", "data", "-N", "-U", "postgres", "-E", "UTF8", "--auth-local=trust", "--auth-host=scram-sha-256")
         self.start()
@@ -86,7 +86,15 @@ class Source:
 
     def start(self, settings="-c wal_level=logical"):
         self.run("pg_ctl", "-D", "data", "-l", "log", "start", "-o",
-                 f"-p {self.port} -k {self.directory} -c password_encryption=scram-sha-256 -c wal_retrieve_retry_interval=200ms {settings}")
+                 f"-p {self.port} -k {self.directory} -c password_encryption=scram-sha-256 {settings}")
+
+    def add_standby(self, herd, name, settings=""):
+        """Returns its port."""
+        self.run("pg_basebackup", "-D", name, "-h", self.directory, "-p", self.port, "-U", "postgres", "-R", "-N", "-c", "fast")
+        port = herd.ports.take()
+        self.run("pg_ctl", "-D", name, "-l", name + ".log", "start", "-o", f"-p {port} -k {self.directory} -c cluster_name={name} {settings}")
+        system.wait_until(lambda: self.ask(f"SELECT 1 FROM pg_stat_replication WHERE application_name = '{name}'", "postgres"), 20, "it streams")
+        return port
 
     def crash(self):
         self.run("pg_ctl", "-D", "data", "-m", "immediate", "stop")
@@ -96,14 +104,13 @@ class Source:
 
 
 class Target(DayTwo):
-    """Empty, and with the settings of `create` that matter here. It logs every statement.
+    """Empty, and with the settings of `create` and of the guide that matter here.
     The library of protect_commits is built for Debian's own version only, so the others show the import without it."""
 
     def __init__(self, build, size=2, version=None):
-        parameters = {"wal_level": "logical", "log_statement": "ddl", "password_encryption": "scram-sha-256", "max_logical_replication_workers": 5,
-                      "wal_retrieve_retry_interval": "200ms"}
+        parameters = {"wal_level": "logical", "password_encryption": "scram-sha-256"}
         super().__init__(build, size, postgresql={"use_pg_rewind": True, "parameters": parameters},
-                         matriarch={"failover": {"backoff_after": 0, "takeover": True}, "protect_commits": version is None, "keep_logical_slots": True})
+                         matriarch={"failover": {"takeover": True}, "protect_commits": version is None, "keep_logical_slots": True})
         for node in self.nodes:
             node.extra["postgresql"] = {"bin_dir": str(programs_of(version))}
         self.password_file = self.work / "password"

@@ -1,8 +1,9 @@
 #include "operations/steps/import/closing.hpp"
 
-#include <future>
+#include <ranges>
 
 #include "operations/steps/import/sequences.hpp"
+#include "operations/steps/import/standbys.hpp"
 
 namespace matriarch::operations::importing {
 namespace {
@@ -33,6 +34,9 @@ constexpr std::string_view kSessionsOfRoles = R"(
 SELECT DISTINCT usename FROM pg_stat_activity WHERE datname = ANY ({}) AND usename = ANY ({}) AND usename !~ '{}'
   AND coalesce(backend_type, 'client backend') = 'client backend' AND application_name !~ '^(Matriarch|Patroni)')";
 
+constexpr std::string_view kHasReceived = R"(
+SELECT FROM pg_stat_subscription WHERE subname = '{}' AND relid IS NULL AND received_lsn >= '{}')";
+
 constexpr std::string_view kTakeAlong = R"(
 DELETE FROM matriarch_import.locked_out;
 INSERT INTO matriarch_import.locked_out
@@ -62,41 +66,33 @@ void end_all_sessions(const Sides& sides, Session& server, const system::Wait& p
   }
 }
 
-// The name of the member at that host, if it streams from the open side; otherwise empty. What streams from a foreign
-// source cannot be told apart.
-std::string streaming_member_at(const Sides& sides, const Login& host, const Words& streaming) {
-  const bool is_source = sides.order.open == Side::kSource;
-  const model::ClusterAddress cluster = is_source ? sides.offer().cluster : sides.order.cluster;
-  for (const model::ListedMember& member : cluster.members) {
-    if (member.host == host.at("host") && std::to_string(member.port) == host.at("port") && has(streaming, member.name))
-      return member.name;
-  }
-  return {};
+struct LastWords {
+  std::int64_t mark = 0;
+  std::string quiet_from;  // a position just after it
+  std::string take_along;  // statements for the other side
+};
+
+LastWords send_last_mark(Database& database) {
+  return {database.send_mark(),
+          database.open().ask_one(
+              database.claim() +
+              "UPDATE matriarch_import.state SET quiet_from = pg_current_wal_insert_lsn() RETURNING quiet_from"),
+          statement_that_copies_sequences(database) +
+              fmt::format(kTakeAlong, fmt::arg("locked_out", as_json(database.open(), "matriarch_import.locked_out")))};
 }
 
-// A standby that is delayed on purpose is none to fail over to.
-std::unique_ptr<Session> session_if_standby(const Login& host, const std::string& streaming_member) {
-  std::unique_ptr<Session> session;
-  const std::string failure = failure_of([&] {
-    auto server = std::make_unique<Session>(host, streaming_member.empty() ? 1s : kLongestPause);
-    if (server->ask_one("SELECT pg_is_in_recovery() AND current_setting('recovery_min_apply_delay') = '0'") == "t")
-      session = std::move(server);
-  });
-  // A host that is down has no sessions, but one that streams is not down.
-  if (failure.empty() || streaming_member.empty()) return session;
-  throw Failed(fmt::format("{} does not let us in, so its sessions cannot be ended. Mend or stop that member: {}",
-                           streaming_member, failure));
-}
-
-// A session on a standby outlasts its promotion, and could write then.
-void close_standby(const Sides& sides, Session& standby, const std::string& closed_at, const system::Wait& pause) {
-  const std::string look = fmt::format("SELECT FROM pg_last_wal_replay_lsn() lsn WHERE lsn >= '{}'", closed_at);
-  for (system::Wait wait(system::kNoLimit, 2ms); wait.again() && standby.ask(look).empty();) {
-    if (pause.is_over())
-      throw Failed(fmt::format("the standby at {} is behind, so its sessions cannot be ended for good",
-                               standby.ask_one("SELECT concat(host(inet_server_addr()), ':', inet_server_port())")));
+// The subscription decodes all of the open side up to that position. The last change in it must be our mark.
+void prove_silence(Database& database, const std::string& quiet_from, const std::string& upto,
+                   const system::Wait& limit) {
+  const Side open = database.sides.order.open;
+  const std::string look = fmt::format(kHasReceived, database.slot, upto);
+  for (system::Wait wait(system::kNoLimit, 1ms); wait.again() && database.closed().ask(look).empty();) {
+    if (limit.is_over()) throw Failed(fmt::format("{}: {} has not caught up", database.name, title_of(other(open))));
   }
-  end_all_sessions(sides, standby, pause);
+  if (database.closed().ask_one(
+          fmt::format("SELECT '{}'::pg_lsn > '{}'", database.last_applied(other(open)), quiet_from)) == "t")
+    throw Failed(fmt::format("somebody has written to {} on {} after it was closed. These roles can: {}", database.name,
+                             title_of(open), joined(never_locked_out(database.sides, database.open()), ", ")));
 }
 
 }  // namespace
@@ -160,36 +156,30 @@ std::string why_not_closable(const Sides& sides, Session& server) {
 }
 
 void hand_over(Sides& sides) {
-  std::vector<std::future<std::unique_ptr<Session>>> standbys;
-  const Words streaming = sides.databases.front().open().ask_column("SELECT application_name FROM pg_stat_replication");
-  for (const Login& host : sides.hosts(sides.order.open))
-    standbys.push_back(
-        std::async(std::launch::async, session_if_standby, host, streaming_member_at(sides, host, streaming)));
+  Standbys standbys(sides);
   for (Database& database : sides.databases) {
     for (const Side side : kBothSides) database.at(side);
   }
+  Database& first = sides.databases.front();
   const model::Milliseconds limit = kLongestPause + kPauseForEachDatabase * std::ssize(sides.databases);
   const system::Wait pause(limit, 0ms);
   for (Database& database : sides.databases) lock_out(database, sides.order.open);
-  const std::string closed_at = sides.databases.front().open().ask_one("SELECT pg_current_wal_flush_lsn()");
-  end_all_sessions(sides, sides.databases.front().open(), pause);
-  if (const std::string why = why_not_closable(sides, sides.databases.front().open()); !why.empty()) throw Failed(why);
-  std::vector<std::int64_t> marks;
-  marks.reserve(sides.databases.size());
-  for (Database& database : sides.databases) marks.push_back(database.send_mark());
-  auto mark = marks.begin();
-  for (Database& database : sides.databases) {
-    database.open().ask(database.claim() +
-                        "UPDATE matriarch_import.state SET quiet_from = pg_current_wal_insert_lsn()");
-    const std::string statements =
-        statement_that_copies_sequences(database) +
-        fmt::format(kTakeAlong, fmt::arg("locked_out", as_json(database.open(), "matriarch_import.locked_out")));
-    database.await_mark(*mark++, pause.is_over() ? 0ms : limit);
+  const std::string closed_at = first.open().ask_one("SELECT pg_current_wal_flush_lsn()");
+  end_all_sessions(sides, first.open(), pause);
+  if (const std::string why = why_not_closable(sides, first.open()); !why.empty()) throw Failed(why);
+  std::vector<LastWords> last;
+  last.reserve(sides.databases.size());
+  for (Database& database : sides.databases) last.push_back(send_last_mark(database));
+  for (const auto& [database, words] : std::views::zip(sides.databases, last))
+    database.await_mark(words.mark, pause.is_over() ? 0ms : limit);
+  for (const auto& standby : standbys.await_replay(closed_at))
+    end_all_sessions(sides, *standby, system::Wait(limit, 0ms));
+  const std::string upto = first.position_before_commit();
+  const system::Wait to_receive(limit, 0ms);
+  for (const auto& [database, words] : std::views::zip(sides.databases, last)) {
+    prove_silence(database, words.quiet_from, upto, to_receive);
     // This commit waits for the synchronous standbys. So they also have all that has arrived before it.
-    database.closed().ask(database.claim() + statements);
-  }
-  for (auto& reached : standbys) {
-    if (const auto standby = reached.get()) close_standby(sides, *standby, closed_at, system::Wait(limit, 0ms));
+    database.closed().ask(database.claim() + words.take_along);
   }
 }
 

@@ -11,6 +11,7 @@
 
 #include "checks/words.hpp"
 #include "model/backoff.hpp"
+#include "model/shell_word.hpp"
 #include "operations/steps/import/replication.hpp"
 
 namespace matriarch::operations::importing {
@@ -153,9 +154,10 @@ class RowComparison {
       result.tables += 1;
       result.rows += std::stoull(expected[i][0]);
       if (expected[i] == found[i]) continue;
-      result.differences.push_back(fmt::format("{}: the rows of {} differ. There are {} on {}, and {} on {}",
-                                               database_.name, tables[i].name, expected[i][0], title_of(open),
-                                               found[i][0], title_of(other(open))));
+      result.differences.push_back(fmt::format(
+          "{}: the rows of {} differ. There are {} on {}, and {} on {}. To replace the latter, add --copy-anew {}",
+          database_.name, tables[i].name, expected[i][0], title_of(open), found[i][0], title_of(other(open)),
+          model::shell_word(database_.name + "." + tables[i].name)));
     }
   }
 

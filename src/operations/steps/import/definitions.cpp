@@ -161,8 +161,9 @@ void discard_database(const Sides& sides, Session& target, const std::string& na
 }
 
 // A database whose copy was cut short is made anew.
-void copy_schema(Database& database, Session& target) {
+void copy_schema(Database& database) {
   const Sides& sides = database.sides;
+  Session target(sides.login(Side::kTarget, kOurName));
   const bool exists = !target.ask("SELECT FROM pg_database WHERE datname = " + sql_literal(database.name)).empty();
   if (exists) {
     Session inside(sides.login(Side::kTarget, database.name));
@@ -174,6 +175,7 @@ void copy_schema(Database& database, Session& target) {
   if (has(sides.made("database"), database.name)) discard_database(sides, target, database.name);
   sides.note_made("database", {database.name});
   if (database.name != "postgres") create_like(database, target, database.name);
+  database.at(Side::kTarget);  // if this session lives afterwards, no crash has taken a part of the schema back
   restore_schema(database, database.name);
   database.install(Side::kTarget);
 }
@@ -275,10 +277,10 @@ void copy_definitions(Sides& sides) {
   sides.note_made("role",
                   not_among(sides.databases.front().at(Side::kSource).ask_column(roles), target.ask_column(roles)));
   copy_roles_and_properties(sides, target, {});
-  for (Database& database : sides.databases) {
-    copy_schema(database, target);
+  sides.in_parallel([](Database& database) {
+    copy_schema(database);
     lock_out(database, Side::kTarget);
-  }
+  });
   copy_roles_and_properties(sides, target, sides.order.databases);
   if (!sides.order.is_cluster || !has(sides.made("role"), model::kPoolers)) return;
   sides.note_made("database", {model::kPoolers});

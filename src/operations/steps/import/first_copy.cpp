@@ -1,144 +1,396 @@
 #include "operations/steps/import/first_copy.hpp"
 
+#include <atomic>
 #include <set>
 
 #include "checks/words.hpp"
+#include "operations/steps/import/copy_plan.hpp"
 #include "operations/steps/import/replication.hpp"
+#include "operations/steps/import/slots.hpp"
+#include "operations/steps/import/work_pool.hpp"
 
 namespace matriarch::operations::importing {
 namespace {
 
-constexpr std::int64_t kMostFailures = 3;
-// Longer than the minute for which the sender of a lost host keeps its slot.
-constexpr std::chrono::minutes kLongestIdle{2};
+constexpr const char* kCopier = "Matriarch import copy";
+// What a table costs beside its rows, as bytes that could be copied in that time.
+constexpr std::uint64_t kWorkOfTable = 100U << 10U;
 
-// Before version 15 there is no such view, and the counter has another name from 19 on.
-constexpr std::string_view kFailedCopies = R"(
-SELECT coalesce(sum(value::bigint), 0) FROM pg_stat_subscription_stats s, jsonb_each_text(to_jsonb(s))
-WHERE subname LIKE 'matriarch\_import\_%' AND key IN ('sync_error_count', 'sync_table_error_count'))";
+constexpr const char* kNoteOfCopies =
+    "CREATE TABLE IF NOT EXISTS matriarch_import.copied (name text PRIMARY KEY, as_of pg_lsn NOT NULL)";
 
-// A worker that fails at once is started again and again. Only a superuser is sure to see when one began.
-constexpr const char* kLastingCopies = R"(
-SELECT (subid, relid), pid FROM pg_stat_subscription JOIN pg_stat_activity USING (pid) WHERE relid > 0
-  AND subname LIKE 'matriarch\_import\_%' AND (backend_start > now() - interval '3 s') IS NOT TRUE)";
+// Those of an earlier attempt may be at work still, or hold a snapshot for a host that is lost.
+constexpr std::string_view kEndCopiers = R"(
+SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+WHERE application_name = '{}' AND usename = current_user AND datname = ANY ({}))";
 
-// Tables whose rows are copied, and which still have to catch up, each with the slot for that (tablesync.c).
-constexpr std::string_view kCatchingUp = R"(
-SELECT srrelid::regclass, format('pg_%s_sync_%s_%s', srsubid, srrelid, system_identifier)
-FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid, pg_control_system()
-WHERE srsubstate = 'f' AND subname = {})";
+// The largest come first. The binary form of other types may hold an OID, or depend on an extension's version.
+constexpr const char* kPublishedTables = R"(
+SELECT prrelid::regclass, columns, pg_table_size(prrelid), pg_indexes_size(prrelid), pg_relation_size(prrelid),
+  current_setting('block_size'), pg_relation_filenode(prrelid), has_plain_types
+FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid, LATERAL (
+  SELECT string_agg(quote_ident(attname), ', ' ORDER BY attnum) AS columns,
+    bool_and(CASE typcategory WHEN 'A' THEN typelem ELSE atttypid END = ANY ('{bool, int2, int4, int8, float4, float8,
+      numeric, text, varchar, bpchar, bytea, date, time, timetz, timestamp, timestamptz, interval, uuid, json, jsonb,
+      inet, cidr}'::regtype[]) AND typtype = 'b' AND typname !~ 'vector$') AS has_plain_types
+  FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
+  WHERE attrelid = prrelid AND attnum > 0 AND NOT attisdropped AND attgenerated = '') attributes
+WHERE pubname = 'matriarch_import' ORDER BY 3 DESC)";
 
-// TRUNCATE is refused for a table that a foreign key refers to. DELETE would cascade, unless we are a superuser.
-constexpr std::string_view kEmptyNotedTables = R"(
-DO $$ DECLARE one regclass; BEGIN
-  FOR one IN SELECT name FROM matriarch_import.to_copy_anew LOOP
-    BEGIN EXECUTE format('TRUNCATE ONLY %s', one);
-    EXCEPTION WHEN feature_not_supported THEN
-      IF current_setting('session_replication_role') <> 'replica' THEN
-        RAISE '% must be copied anew. Drop the foreign keys that refer to it, on both sides until after the cut', one;
-      END IF;
-      EXECUTE format('DELETE FROM ONLY %s', one);
-    END;
-  END LOOP;
-END $$)";
+constexpr const char* kTablesHere = R"(
+SELECT c.oid::regclass,
+  c.oid IN (SELECT confrelid FROM pg_constraint WHERE contype = 'f'),
+  c.oid IN (SELECT indrelid FROM pg_index WHERE indexprs IS NOT NULL OR indpred IS NOT NULL),
+  pg_relation_size(c.oid) > 0
+FROM pg_class c WHERE relkind = 'r' AND relpersistence = 'p' AND c.oid >= 16384)";
 
-std::int64_t failed_copies(Session& subscriber) {
-  return subscriber.connection().server_version() < 150000 ? 0
-                                                           : std::stoll(subscriber.ask_one(std::string(kFailedCopies)));
+// A row for these is checked or completed by a function that anybody may have written. From version 16 on a
+// subscription runs that as the table's owner, while our COPY would run it as the superuser.
+constexpr const char* kTablesThatRunUsersCode = R"(
+WITH RECURSIVE uses (catalog, object, used_catalog, used) AS MATERIALIZED (
+  SELECT classid, objid, refclassid, refobjid FROM pg_depend WHERE refobjid >= 16384 AND (
+    classid = ANY ('{pg_type, pg_operator, pg_cast}'::regclass[])
+    OR classid = 'pg_class'::regclass AND (refclassid <> classid OR objsubid > 0)
+    OR classid = 'pg_attrdef'::regclass AND objid IN (SELECT d.oid FROM pg_attrdef d JOIN pg_attribute
+      ON attrelid = adrelid AND attnum = adnum AND attgenerated <> '')
+    OR classid = 'pg_constraint'::regclass AND refclassid <> 'pg_class'::regclass)
+  UNION ALL SELECT 'pg_class'::regclass, conrelid, tableoid, oid FROM pg_constraint WHERE contype = 'c'
+  UNION ALL SELECT 'pg_type'::regclass, contypid, tableoid, oid FROM pg_constraint WHERE contype = 'c'
+  UNION ALL SELECT 'pg_class'::regclass, adrelid, tableoid, oid FROM pg_attrdef
+  UNION ALL SELECT 'pg_type'::regclass, reltype, tableoid, oid FROM pg_class WHERE relkind = 'c'
+  UNION ALL SELECT 'pg_class'::regclass, inhrelid, 'pg_class'::regclass, inhparent FROM pg_inherits),
+runs_code (catalog, object) AS (
+  SELECT p.tableoid, p.oid FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE lanpltrusted AND p.oid >= 16384
+    AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = p.tableoid AND objid = p.oid AND deptype = 'e')
+  UNION SELECT uses.catalog, uses.object FROM runs_code r JOIN uses ON used_catalog = r.catalog AND used = r.object)
+SELECT object::regclass FROM runs_code
+WHERE catalog = 'pg_class'::regclass AND current_setting('server_version_num')::int >= 160000)";
+
+constexpr std::string_view kSuspendedIndexes = R"(
+SELECT indexrelid::regclass FROM pg_index WHERE NOT indisready AND indrelid = {}::regclass)";
+constexpr const char* kCopiedWithSuspendedIndexes = R"(
+SELECT name FROM matriarch_import.copied
+WHERE to_regclass(name) IN (SELECT indrelid FROM pg_index WHERE NOT indisready))";
+
+// Statements are converted when they arrive. So names go as UTF-8, and the rows as they are stored.
+constexpr std::string_view kReadInSnapshot = R"(
+BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT '{}'; SET LOCAL client_encoding = SQL_ASCII;
+{}; COMMIT)";
+constexpr std::string_view kWrite = "BEGIN; {}SET LOCAL client_encoding = SQL_ASCII; {}; {}COMMIT";
+// What completes a table must not outlast its parts in a crash.
+constexpr const char* kLasting = "SET LOCAL synchronous_commit = on; ";
+
+// ANALYZE of a partitioned table includes its partitions.
+constexpr const char* kTablesToAnalyze = R"(
+SELECT oid::regclass FROM pg_class
+WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND NOT relispartition AND oid >= 16384)";
+
+// Nothing of the copy counts before the commit that subscribes, and that waits for the standbys.
+Login login_of_copier(const Database& database, Side side) {
+  Login login = database.sides.login(side, database.name);
+  login["application_name"] = kCopier;
+  login["options"] +=
+      " -c idle_in_transaction_session_timeout=0 -c synchronous_commit=off -c client_min_messages=error"
+      " -c xmloption=content";
+  if (side == Side::kTarget && major_version_in(database.sides.node.data()) != "13")
+    login["options"] += " -c client_connection_check_interval=2s";
+  return login;
 }
 
-struct CopyProgress {
-  std::uint64_t tables = 0, tables_left = 0, bytes = 0, bytes_done = 0;
+void end_copiers(const Sides& sides) {
+  const std::string statement = fmt::format(kEndCopiers, kCopier, sql_array(sides.order.databases));
+  for (const Side side : {Side::kTarget, Side::kSource})
+    ask(sides.login(side, sides.order.databases.front()), statement);
+}
+
+// The slot has all changes from its position on. If it was made anew, that may be later than a table's copy.
+bool forget_copies_before_slot(Database& database) {
+  const std::string position = database.open().ask_one(
+      "SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = " + sql_literal(database.slot));
+  if (position.empty()) throw Failed(fmt::format("the source is still making the slot {}", database.slot));
+  return !database.closed()
+              .ask(fmt::format("{}DELETE FROM matriarch_import.copied WHERE as_of < '{}' RETURNING name",
+                               database.claim(), position))
+              .empty();
+}
+
+// Of the source. It lasts as long as this object.
+class Snapshot {
+ public:
+  // The slot that gives it goes with its connection, so that one more slot is enough for all databases.
+  explicit Snapshot(Database& database) : holder_(login_of_copier(database, Side::kSource)) {
+    Login login = login_of_copier(database, Side::kSource);
+    login["replication"] = "database";
+    Session sender(login);
+    const std::string slot = fmt::format("matriarch_snapshot_{}", sender.connection().backend_pid());
+    const Words made =
+        sender
+            .ask(fmt::format("CREATE_REPLICATION_SLOT {} TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT", slot),
+                 kLongestStep)
+            .at(0);
+    position_ = made.at(1);
+    name_ = holder_.ask_one(fmt::format(
+        "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT '{}'; SELECT pg_export_snapshot()",
+        made.at(2)));
+    sender.ask("DROP_REPLICATION_SLOT " + slot);
+  }
+
+  const std::string& name() const { return name_; }
+  // It has the transactions whose commit begins before this.
+  const std::string& position() const { return position_; }
+
+ private:
+  Session holder_;
+  std::string name_, position_;
 };
 
-void add_progress(Database& database, const std::map<std::string, std::uint64_t>& sizes, CopyProgress& progress) {
-  for (const Words& table : database.closed().ask(
-           "SELECT srrelid::regclass, srsubstate = 'r', pg_table_size(srrelid) FROM pg_subscription_rel "
-           "JOIN pg_subscription s ON s.oid = srsubid WHERE subname = " +
-           sql_literal(database.slot))) {
-    const std::uint64_t size = sizes.contains(table[0]) ? sizes.at(table[0]) : 0;
-    const bool is_done = table[1] == "t";
-    progress.tables += 1;
-    progress.tables_left += is_done ? 0 : 1;
-    progress.bytes += size;
-    progress.bytes_done += is_done ? size : std::min<std::uint64_t>(size, std::stoull(table[2]));
+// A thread's connections, to the database of its last job.
+class Copier {
+ public:
+  Session& at(Side side, const Database& database) {
+    if (std::exchange(database_, &database) != &database) sessions_.clear();
+    if (!sessions_.contains(side)) sessions_.try_emplace(side, login_of_copier(database, side));
+    return sessions_.at(side);
   }
+
+ private:
+  const Database* database_ = nullptr;
+  std::map<Side, Session> sessions_;
+};
+
+struct TableInWork : TableToCopy {
+  CopyPlan plan = {};
+  bool has_rows = false;  // and lacks only indexes
+  std::atomic<std::size_t> jobs_left = 0;
+};
+
+struct DatabaseInWork {
+  Database& database;
+  std::deque<TableInWork> tables = {};
+  std::atomic<std::size_t> tables_left = 0;
+};
+
+void survey(DatabaseInWork& work) {
+  Database& database = work.database;
+  Session& here = database.closed();
+  here.ask(database.claim() + kNoteOfCopies);
+  if (!has_slot(database, Side::kSource)) {  // as after a failover, with which positions may come twice
+    here.ask(database.claim() + "DELETE FROM matriarch_import.copied");
+    make_slot(database, Side::kSource);
+  }
+  database.require_slot();
+  forget_copies_before_slot(database);
+  const auto names_from = [&](const char* query) { return std::set(std::from_range, here.ask_column(query)); };
+  const auto copied = names_from("SELECT name FROM matriarch_import.copied");
+  const auto without_indexes = names_from(kCopiedWithSuspendedIndexes);
+  const auto left_to_subscription = names_from(kTablesThatRunUsersCode);
+  std::map<std::string, Words> facts_here;
+  for (const Words& row : here.ask(kTablesHere)) facts_here[row[0]] = row;
+  for (const Words& row : database.open().ask(kPublishedTables)) {
+    const std::string& name = row[0];
+    if (left_to_subscription.contains(name) || (copied.contains(name) && !without_indexes.contains(name))) continue;
+    if (!facts_here.contains(name))
+      throw Failed(fmt::format("{}: this cluster has no table {}. Make it here too", database.name, name));
+    TableInWork& table = work.tables.emplace_back(TableToCopy{.name = name,
+                                                              .columns = row[1],
+                                                              .bytes = std::stoull(row[2]),
+                                                              .index_bytes = std::stoull(row[3]),
+                                                              .heap_bytes = std::stoull(row[4]),
+                                                              .block_size = std::stoull(row[5]),
+                                                              .file = row[6],
+                                                              .has_plain_types = row[7] == "t",
+                                                              .is_referenced = facts_here[name][1] == "t",
+                                                              .has_computed_index = facts_here[name][2] == "t",
+                                                              .has_remains = facts_here[name][3] == "t"});
+    table.has_rows = copied.contains(name);
+    table.plan = plan_copy(table, database.sides.order.jobs, database.sides.order.source_version);
+  }
+  work.tables_left = work.tables.size();
 }
 
-// PostgreSQL drops a table's slot at the publisher before the subscriber has saved that it has caught up. After a crash
-// or failover in between, it asks for that slot for ever. The state is read twice, for a sound copy passes through it.
-void note_stuck_tables(Database& database) {
-  const std::string catching_up = fmt::format(kCatchingUp, sql_literal(database.slot));
-  std::vector<Words> tables = database.closed().ask(catching_up);
-  if (tables.empty()) return;
-  const Words slots = database.open().ask_column("SELECT slot_name FROM pg_replication_slots");
-  std::erase_if(tables, [&](const Words& table) { return has(slots, table[1]); });
-  if (tables.empty()) return;
-  for (auto wait = waiting(2s, 100ms); wait.again();) {
-    const Words still = database.closed().ask_column(catching_up);
-    std::erase_if(tables, [&](const Words& table) { return !has(still, table[0]); });
-    if (tables.empty()) return;
-  }
-  for (const Words& table : tables) {
-    database.closed().ask(fmt::format("{}INSERT INTO matriarch_import.to_copy_anew VALUES ({}) ON CONFLICT DO NOTHING",
-                                      database.claim(), sql_literal(table[0])));
-  }
-}
+// A database's job brings those of its tables, a table's those of its parts, and the last part those of the indexes.
+class FirstCopy {
+ public:
+  explicit FirstCopy(Sides& sides) : sides_(sides), copiers_(sides.jobs()) {}
 
-// They leave the subscription, are emptied, and join it again. The note outlasts a failover in between.
-void copy_noted_tables_anew(Database& database) {
-  const Words names = database.closed().ask_column("SELECT name FROM matriarch_import.to_copy_anew");
-  if (names.empty()) return;
-  tell_progress(fmt::format("{}: copying {} anew", database.name, some_of(names)));
-  set_subscribed(database, names, false);
-  database.closed().ask(database.claim() + std::string(kEmptyNotedTables), kLongestStep);
-  set_subscribed(database, names, true);
-  database.closed().ask(database.claim() + "DELETE FROM matriarch_import.to_copy_anew");
-}
+  void run() {
+    for (Database& database : sides_.databases) {
+      if (!is_followed(database)) databases_.emplace_back(database);
+    }
+    if (databases_.empty()) return;
+    Database& first = databases_.front().database;
+    first.closed().ask(first.claim());  // a member that was replaced must not end its successor's sessions
+    end_copiers(sides_);
+    for_each_in_parallel(databases_, copiers_.size(), survey);
+    std::vector<WorkPool::Job> jobs;
+    for (DatabaseInWork& work : databases_) {
+      for (const TableInWork& table : work.tables) {
+        bytes_ += (table.has_rows ? 0 : table.bytes) + table.index_bytes;
+        ++tables_;
+      }
+      jobs.emplace_back([this, &work](std::size_t) { begin_database(work); });
+    }
+    pool_.put_first(std::move(jobs));
+    pool_.run(copiers_.size(), [this] { tell(); }, [this] { end_copiers(sides_); });
+  }
+
+ private:
+  using Shared = std::shared_ptr<const Snapshot>;
+
+  void tell() const {
+    const std::uint64_t percent =
+        100 * (bytes_done_ + kWorkOfTable * tables_done_) / (bytes_ + kWorkOfTable * tables_ + 1);
+    tell_progress(fmt::format("{} % of {} in rows and indexes; {} of {} tables are left{}", percent,
+                              checks::bytes_text(bytes_), tables_ - tables_done_, tables_,
+                              looks_at_snapshot_++ > 2 && awaits_snapshot_
+                                  ? "; waiting for the transactions that are open on the source"
+                                  : ""));
+  }
+
+  Shared take_snapshot(Database& database) {
+    const std::scoped_lock lock(one_snapshot_at_a_time_);
+    looks_at_snapshot_ = 0;
+    awaits_snapshot_ = true;
+    auto snapshot = std::make_shared<const Snapshot>(database);
+    awaits_snapshot_ = false;
+    // This waits for the source's synchronous standbys, so that no failover there takes back what we copy.
+    database.open().ask(database.claim());
+    return snapshot;
+  }
+
+  void begin_database(DatabaseInWork& work) {
+    if (work.tables.empty()) return end_database(work.database);
+    const bool reads = !std::ranges::all_of(work.tables, &TableInWork::has_rows);
+    const Shared snapshot = reads ? take_snapshot(work.database) : nullptr;
+    std::vector<WorkPool::Job> jobs;
+    jobs.reserve(work.tables.size());
+    for (TableInWork& table : work.tables) {
+      jobs.push_back(job_for(work, table, [this, &work, &table, snapshot](Copier& copier) {
+        table.has_rows ? begin_indexes(work, table, copier) : begin_table(work, table, snapshot, copier);
+      }));
+    }
+    pool_.put_first(std::move(jobs));
+  }
+
+  WorkPool::Job job_for(const DatabaseInWork& work, const TableInWork& table, std::function<void(Copier&)> job) {
+    return [this, &work, &table, job = std::move(job)](std::size_t worker) {
+      try {
+        job(copiers_[worker]);
+      } catch (const QueryFailed& failure) {
+        throw Failed(fmt::format("{}: the copy of {} has failed: {}", work.database.name, table.name, failure.what()));
+      }
+    };
+  }
+
+  void begin_table(DatabaseInWork& work, TableInWork& table, const Shared& snapshot, Copier& copier) {
+    const std::string note = fmt::format("INSERT INTO matriarch_import.copied VALUES ({}, '{}'); ",
+                                         sql_literal(table.name), snapshot->position());
+    const CopyPlan& plan = table.plan;
+    if (plan.readings.size() == 1) {
+      pipe(work, table, *snapshot, plan.readings.front(), fmt::format(kWrite, plan.preparation, plan.writing, note),
+           copier);
+      return begin_indexes(work, table, copier);
+    }
+    // The lock waits for a part of an earlier attempt.
+    copier.at(Side::kTarget, work.database)
+        .ask(fmt::format("{}LOCK ONLY {}; {}", kLasting, table.name, plan.preparation), kLongestStep);
+    table.jobs_left = plan.readings.size();
+    std::vector<WorkPool::Job> jobs;
+    jobs.reserve(plan.readings.size());
+    for (const std::string& reading : plan.readings) {
+      jobs.push_back(job_for(work, table, [this, &work, &table, &reading, snapshot, note](Copier& own) {
+        pipe(work, table, *snapshot, reading, fmt::format(kWrite, kLasting, table.plan.writing, ""), own);
+        if (--table.jobs_left > 0) return;
+        own.at(Side::kTarget, work.database).ask(note);
+        begin_indexes(work, table, own);
+      }));
+    }
+    pool_.put_first(std::move(jobs));
+  }
+
+  // Rows take more or less room on their way than in the table.
+  void pipe(const DatabaseInWork& work, const TableInWork& table, const Snapshot& snapshot, const std::string& reading,
+            const std::string& writing, Copier& copier) {
+    std::uint64_t left = table.bytes / table.plan.readings.size();
+    const auto count = [&](std::uint64_t bytes) {
+      bytes = std::min(bytes, left);
+      bytes_done_ += bytes;
+      left -= bytes;
+    };
+    copier.at(Side::kSource, work.database)
+        .pipe_to(copier.at(Side::kTarget, work.database), fmt::format(kReadInSnapshot, snapshot.name(), reading),
+                 writing, count, kLongestStep);
+    count(left);
+  }
+
+  void begin_indexes(DatabaseInWork& work, TableInWork& table, Copier& copier) {
+    const Words indexes =
+        copier.at(Side::kTarget, work.database).ask_column(fmt::format(kSuspendedIndexes, sql_literal(table.name)));
+    if (indexes.empty()) {
+      bytes_done_ += table.index_bytes;
+      return end_table(work);
+    }
+    table.jobs_left = indexes.size();
+    std::vector<WorkPool::Job> jobs;
+    jobs.reserve(indexes.size());
+    for (const std::string& index : indexes) {
+      jobs.push_back(job_for(work, table, [this, &work, &table, index, all = indexes.size()](Copier& own) {
+        own.at(Side::kTarget, work.database).ask("REINDEX INDEX " + index, kLongestStep);
+        bytes_done_ += table.index_bytes / all;
+        if (--table.jobs_left == 0) end_table(work);
+      }));
+    }
+    pool_.put_first(std::move(jobs));
+  }
+
+  void end_table(DatabaseInWork& work) {
+    ++tables_done_;
+    if (--work.tables_left == 0) pool_.put_first({[&work](std::size_t) { end_database(work.database); }});
+  }
+
+  // The session here is older than the copy. So while it lives, no crash has taken a commit of the copy back.
+  static void end_database(Database& database) {
+    if (forget_copies_before_slot(database))
+      throw Failed(
+          fmt::format("the source has made the slot {} anew, so {} is copied again", database.slot, database.name));
+    subscribe(database);
+  }
+
+  Sides& sides_;
+  std::deque<DatabaseInWork> databases_;
+  std::vector<Copier> copiers_;
+  WorkPool pool_;
+  std::mutex one_snapshot_at_a_time_;
+  std::atomic<bool> awaits_snapshot_ = false;
+  mutable std::atomic<int> looks_at_snapshot_ = 0;
+  std::uint64_t bytes_ = 0, tables_ = 0;
+  std::atomic<std::uint64_t> bytes_done_ = 0, tables_done_ = 0;
+};
 
 }  // namespace
 
-void await_copy(Sides& sides) {
+void copy_rows(Sides& sides) {
+  const system::Fd only_one = sides.node.lock("first-copy");
   sides.lend_password();
-  Session& subscriber = sides.databases.front().closed();
-  std::map<std::string, std::map<std::string, std::uint64_t>> sizes;
+  FirstCopy(sides).run();
+}
+
+void analyze_tables(Sides& sides) {
+  std::vector<Copier> copiers(sides.jobs());
+  std::vector<WorkPool::Job> jobs;
+  std::atomic<std::size_t> done = 0;
   for (Database& database : sides.databases) {
-    for (const Words& table :
-         database.open().ask(std::string(kWithImportedTables) + "SELECT name, pg_table_size(oid) FROM imported"))
-      sizes[database.name][table[0]] = std::stoull(table[1]);
-  }
-  const char* closed = title_of(other(sides.order.open));
-  std::int64_t failures_before = 0;
-  std::uint64_t left_before = 0;
-  std::map<std::string, std::set<std::string>> workers;  // by table: PostgreSQL counts none that was ended
-  system::Wait idle(kLongestIdle, 0ms);
-  for (auto wait = waiting(system::kNoLimit, 500ms); wait.again();) {
-    CopyProgress progress;
-    for (Database& database : sides.databases) {
-      database.require_slot();
-      note_stuck_tables(database);
-      copy_noted_tables_anew(database);
-      add_progress(database, sizes[database.name], progress);
+    for (const std::string& table : database.closed().ask_column(kTablesToAnalyze)) {
+      jobs.emplace_back([&, table](std::size_t worker) {
+        copiers[worker].at(Side::kTarget, database).ask("ANALYZE " + table, kLongestStep);
+        ++done;
+      });
     }
-    if (progress.tables_left == 0) return;
-    const bool has_advanced = progress.tables_left != std::exchange(left_before, progress.tables_left);
-    // PostgreSQL tries a table again by itself, and often succeeds.
-    if (has_advanced) failures_before = failed_copies(subscriber);
-    const std::vector<Words> copies = subscriber.ask(kLastingCopies);
-    bool fails = failed_copies(subscriber) >= failures_before + kMostFailures;
-    for (const Words& copy : copies) {
-      workers[copy[0]].insert(copy[1]);
-      fails = fails || std::ssize(workers[copy[0]]) > kMostFailures;
-    }
-    if (fails)
-      throw Failed(fmt::format("the copy of a table fails again and again. PostgreSQL's log on {} says why", closed));
-    if (has_advanced || !copies.empty()) idle.renew();
-    if (idle.is_over())
-      throw Failed(fmt::format("no table has been copied for {} minutes. PostgreSQL's log on {} says why",
-                               kLongestIdle.count(), closed));
-    wait.tell(fmt::format("{} % of {}; {} of {} tables are left", 100 * progress.bytes_done / (progress.bytes + 1),
-                          checks::bytes_text(progress.bytes), progress.tables_left, progress.tables));
   }
+  const std::size_t all = jobs.size();
+  WorkPool pool;
+  pool.put_first(std::move(jobs));
+  pool.run(copiers.size(), [&] { tell_progress(fmt::format("{} % of {} tables", 100 * done / all, all)); });
 }
 
 }  // namespace matriarch::operations::importing

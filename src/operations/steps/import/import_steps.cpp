@@ -10,6 +10,8 @@
 #include "operations/steps/import/sequences.hpp"
 #include "operations/steps/import/slots.hpp"
 #include "operations/steps/import/source_cluster.hpp"
+#include "operations/steps/import/standbys.hpp"
+#include "operations/steps/import/table_sync.hpp"
 #include "operations/steps/steps.hpp"
 
 namespace matriarch::operations {
@@ -38,23 +40,30 @@ void prepare_target(Sides& sides) {
 
 // The source's agent would make a slot at once, and that must not be older than the publication. Until the subscription
 // begins, a slot that a failover has lost can be made anew.
-void subscribe_to_all(Sides& sides) {
-  sides.lend_password();
-  bool begins = false;
-  for (Database& database : sides.databases) {
+Remarks publish_source(Sides& sides) {
+  sides.in_parallel([](Database& database) {
     publish(database);
-    if (sides.order.open != Side::kSource || is_followed(database)) continue;
-    make_slot(database, Side::kSource);
-    begins = true;
-  }
+    if (!is_followed(database)) make_slot(database, Side::kSource);
+  });
   tell_source_cluster(sides);
-  if (begins && sides.order.is_cluster) await_copies_of_slots(sides, Side::kSource);
+  return sides.order.is_cluster ? await_copies_of_slots(sides, Side::kSource) : Remarks();
+}
+
+void copy_and_subscribe(Sides& sides) {
+  copy_rows(sides);
+  await_table_sync(sides);
+}
+
+void subscribe_to_new_tables(Sides& sides) {
+  sides.lend_password();
+  for (Database& database : sides.databases) publish(database);
+  tell_source_cluster(sides);
   for (Database& database : sides.databases) subscribe(database);
 }
 
-void make_slots_for_way_back(Sides& sides) {
-  for (Database& database : sides.databases) make_slot(database, Side::kTarget);
-  await_copies_of_slots(sides, Side::kTarget);
+Remarks make_slots_for_way_back(Sides& sides) {
+  sides.in_parallel([](Database& database) { make_slot(database, Side::kTarget); });
+  return await_copies_of_slots(sides, Side::kTarget);
 }
 
 // The routers are told again: a late step, or a cut that was called off, may have left them at the closed side.
@@ -72,11 +81,12 @@ void list_poolers(Sides& sides) {
 }
 
 // The slot of this side is made after this step, so nothing of the first copy is in it.
-void analyze(Database& database) {
-  tell_progress(database.name);
-  database.closed().ask("ANALYZE", kLongestStep);
-  follow_sequences(database);
-  forget_strays(database, database.closed().ask_one("SELECT pg_current_wal_insert_lsn()"));
+void analyze(Sides& sides) {
+  analyze_tables(sides);
+  sides.in_parallel([](Database& database) {
+    follow_sequences(database);
+    forget_strays(database, database.closed().ask_one("SELECT pg_current_wal_insert_lsn()"));
+  });
 }
 
 // What can be refused quickly comes before the rows.
@@ -84,6 +94,7 @@ Words differences_without_rows(Sides& sides) {
   Words found;
   if (const std::string why = why_source_may_lose_commits(sides); !why.empty()) return {why};
   if (const std::string why = why_not_closable(sides, sides.databases.front().open()); !why.empty()) return {why};
+  if (const std::string why = why_standbys_would_be_late(sides); !why.empty()) return {why};
   if (const std::string why = why_databases_stay_behind(sides); !why.empty()) return {why};
   for (Database& database : sides.databases) {
     database.require_slot();
@@ -108,9 +119,14 @@ Comparison compare_sides(Sides& sides) {
   if (Words differences = differences_without_rows(sides); !differences.empty())
     return {std::move(differences), {}, {}};
   if (stamp_of_definitions(sides) != before) throw Failed("definitions have changed while they were compared");
-  subscribe_to_all(sides);
+  if (const Words unknown = note_tables_to_copy_anew(sides); !unknown.empty())
+    return {
+        {"--copy-anew wants DATABASE.SCHEMA.TABLE, as the comparison prints it. There is no " + joined(unknown, ", ")},
+        {},
+        {}};
+  subscribe_to_new_tables(sides);
   const std::string stamp = stamp_of_definitions(sides);
-  await_copy(sides);
+  await_table_sync(sides);
   ComparedRows compared;
   for (Database& database : sides.databases) {
     const std::string position = database.closed().ask_one("SELECT pg_current_wal_insert_lsn()");
@@ -132,6 +148,7 @@ ProofState catch_up(Sides& sides) {
     database.await_mark(database.send_mark(), 10min);
     if (has_strays(database)) return {.is_void = true};
   }
+  if (const std::string why = why_standbys_would_be_late(sides); !why.empty()) throw Failed(why);
   for (Database& database : sides.databases) database.await_mark(database.send_mark(), 1s);
   return {.is_void = stamp_of_definitions(sides) != sides.order.proof};
 }
@@ -187,6 +204,10 @@ void prepare_opening(Database& database, Words& lines) {
       lines.push_back(fmt::format("-- {}: mend this first: {}", database.name, first_line(why)));
   };
   attempt([&] {
+    if (!database.closed().ask("SELECT FROM pg_index WHERE NOT indisready").empty())
+      throw Failed("the first copy has not ended, so rows and indexes are missing");
+  });
+  attempt([&] {
     tell_progress(database.name + ": setting the sequences");
     Words unknown;
     for (const Words& row : database.closed().ask("SELECT matriarch_import.advance_sequences()", kLongestStep))
@@ -237,9 +258,9 @@ std::vector<StepWork> import_steps() {
           {step::kCheckMemberForImport, check_member},
           {step::kKeepSourcePassword, with_sides<&Sides::keep_passwords>},
           {step::kCopyDefinitions, with_sides<prepare_target>},
-          {step::kSubscribe, with_sides<subscribe_to_all>},
-          {step::kAwaitFirstCopy, with_sides<await_copy>},
-          {step::kAnalyzeImport, in_each_database<importing::analyze>},
+          {step::kPublish, with_sides<publish_source>},
+          {step::kCopyRows, with_sides<copy_and_subscribe>},
+          {step::kAnalyzeImport, with_sides<importing::analyze>},
           {step::kMakeImportSlots, with_sides<make_slots_for_way_back>},
           {step::kTryWayBack, in_each_database<try_way_back>},
           {step::kWatchImport, with_sides<watch_sides>},

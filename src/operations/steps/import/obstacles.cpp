@@ -1,99 +1,23 @@
 #include "operations/steps/import/obstacles.hpp"
 
 #include <set>
-#include <span>
 
 #include "checks/words.hpp"
 #include "operations/steps/import/closing.hpp"
 #include "operations/steps/import/definitions.hpp"
+#include "operations/steps/import/findings.hpp"
 #include "operations/steps/import/meaning.hpp"
 #include "operations/steps/import/replication.hpp"
 #include "operations/steps/import/source_cluster.hpp"
+#include "operations/steps/import/standbys.hpp"
 #include "setup/node_file.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations::importing {
 namespace {
 
-// A query that gives names, and what is said if there are any. It may use `imported`, and {full}: whether small tables
-// without a key may get REPLICA IDENTITY FULL. With that, each UPDATE reads the whole table on the other side.
-struct Finding {
-  std::string_view names, says;
-};
-
-constexpr Finding kObstacles[] = {
-    {"SELECT DISTINCT relowner::regrole FROM pg_class c WHERE oid >= 16384 AND relkind IN ('r', 'p', 'S', 'm') AND "
-     "relpersistence <> 't' AND NOT pg_has_role(relowner, 'usage') AND NOT EXISTS (SELECT FROM pg_depend WHERE classid "
-     "= "
-     "'pg_class'::regclass AND objid = c.oid AND deptype = 'e') UNION SELECT datdba::regrole FROM pg_database WHERE "
-     "datname = current_database() AND NOT pg_has_role(datdba, 'usage')",
-     "the database or some of its data belongs to {}. GRANT that to the role of --from"},
-    {"SELECT name FROM imported WHERE pg_has_role(relowner, 'usage') AND NOT (has_table_privilege(oid, 'select') AND "
-     "has_table_privilege(oid, 'update, delete, truncate')) "
-     "UNION SELECT seqrelid::regclass::text FROM pg_sequence JOIN pg_class c ON c.oid = seqrelid WHERE relpersistence "
-     "<> 't' AND pg_has_role(relowner, 'usage') AND NOT (has_table_privilege(seqrelid, 'select') AND "
-     "has_table_privilege(seqrelid, 'update'))",
-     "the owner has given up privileges on {}. GRANT SELECT, UPDATE on that to the role of --from"},
-    {"SELECT conname FROM pg_constraint WHERE contype = 'c' AND NOT convalidated",
-     "{} is NOT VALID, and would be checked for every row that is copied. VALIDATE that constraint, or drop it"},
-    {"SELECT DISTINCT entry FROM pg_db_role_setting, unnest(setconfig) entry WHERE entry ~* '^array_nulls=(of|f|n|0)'",
-     "with the setting {}, replication would turn NULL in arrays into text. RESET it"},
-    {"SELECT DISTINCT entry FROM pg_db_role_setting, unnest(setconfig) entry WHERE setrole = 0 AND setdatabase IN (0, "
-     "(SELECT oid FROM pg_database WHERE datname = current_database())) AND entry ~ '^transaction_timeout=[^0]'",
-     "the database's {} would end the copy of a table. RESET it, and set it for the applications' roles"},
-    {"SELECT evtname FROM pg_event_trigger JOIN pg_proc p ON p.oid = evtfoid WHERE evtenabled <> 'D' AND "
-     "current_setting('session_replication_role') <> 'replica' AND prosrc ~* '\\m(insert|update|delete)\\M'",
-     "the event trigger {} would write on the closed side at each statement of ours. Disable it until the end"},
-    {"SELECT name FROM imported WHERE row_security_active(oid)",
-     "row security hides rows of {}. Give the role of --from BYPASSRLS, or use NO FORCE ROW LEVEL SECURITY"},
-    {"SELECT name FROM imported WHERE NOT has_identity AND pg_table_size(oid) <= 100e6 AND NOT {full}",
-     "without a primary key, or with a deferrable one, UPDATE would fail on {}. Add a key, or give --full-identity"},
-    {"SELECT name FROM imported WHERE NOT has_identity AND pg_table_size(oid) > 100e6",
-     "without a primary key, or with a deferrable one, UPDATE would fail on {}. Add a key. If rows are only ever "
-     "added, "
-     "ALTER TABLE ... REPLICA IDENTITY FULL will do"},
-    {"SELECT DISTINCT name FROM imported i JOIN pg_attribute ON attrelid = i.oid AND attgenerated <> '' WHERE "
-     "relreplident = 'f' OR NOT has_identity OR EXISTS (SELECT FROM pg_index WHERE indrelid = i.oid AND attnum = ANY "
-     "(indkey) AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END)",
-     "a generated column would have to identify the rows of {}. Give that a primary key of ordinary columns"},
-    {"SELECT count(*) FROM pg_largeobject_metadata HAVING count(*) > 0",
-     "large objects are not replicated, and there are {}. Turn them into bytea columns"},
-    {"SELECT format('%I on %s', tgname, name) FROM pg_trigger JOIN imported i ON i.oid = tgrelid WHERE tgenabled IN "
-     "('A', 'R')",
-     "{} would fire on both sides. Make that an ordinary trigger, by ALTER TABLE ... ENABLE TRIGGER"},
-    {"SELECT extname FROM pg_extension WHERE extname IN ('timescaledb', 'citus', 'pg_cron', 'pglogical')",
-     "{} would go on working on the closed side, or has data that is not replicated. Drop that extension"},
-};
-
-// These matter only before the start: afterwards the import has such things itself.
-constexpr Finding kObstaclesOfStart[] = {
-    {"SELECT subname FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE datname = current_database()",
-     "the subscription {} would go on writing at the source. Drop it, and make it anew after the cut"},
-    {"SELECT slot_name FROM pg_replication_slots WHERE database = current_database()",
-     "the consumer of the slot {} would be left behind. Drop the slot, and let it begin anew after the cut"},
-    {"SELECT nspname FROM pg_namespace WHERE nspname = 'matriarch_import'",
-     "another import has its schema {} here. End that import; see /usr/share/doc/matriarch/reference/import.md"},
-};
-
-constexpr Finding kLosses[] = {
-    {"SELECT format('%s (%s)', oid::regclass, pg_size_pretty(pg_table_size(oid))) FROM pg_class WHERE relkind = 'r' "
-     "AND relpersistence = 'u'",
-     "the rows of unlogged tables: {}"},
-    {"SELECT oid::regclass FROM pg_class WHERE relkind = 'm'",
-     "the present rows of materialized views, which are computed anew: {}"},
-    {"SELECT DISTINCT spcname FROM pg_class JOIN pg_tablespace t ON t.oid = reltablespace WHERE spcname !~ '^pg_'",
-     "the placement in the tablespaces {}"},
-    {"SELECT DISTINCT name FROM imported i JOIN pg_attribute own ON own.attrelid = i.oid AND own.attnum > 0 AND "
-     "own.attinhcount = 0 AND NOT own.attisdropped "
-     "JOIN pg_attribute later ON later.attrelid = i.oid AND later.attinhcount > 0 AND later.attnum > own.attnum",
-     "the order of the columns of {}: the inherited ones come first"},
-    {"SELECT pubname FROM pg_publication", "the publications {}"},
-    {"SELECT DISTINCT srvname FROM pg_user_mappings WHERE umoptions IS NULL",
-     "the logins in user mappings, which we cannot read, for {}"},
-};
-
-constexpr std::string_view kGetFullIdentity = "SELECT name FROM imported WHERE NOT has_identity";
-constexpr std::string_view kWithFullIdentity = "SELECT name FROM imported WHERE relreplident = 'f' OR NOT has_identity";
+constexpr std::string_view kWithFullIdentity = R"(
+SELECT name FROM imported WHERE relreplident = 'f' OR NOT has_identity AND spare_key IS NULL ORDER BY 1)";
 
 // Expressions that are computed for each new row, and call a function of the site that has no search_path of its own.
 constexpr std::string_view kComputedByFunctions = R"(
@@ -145,19 +69,6 @@ WHERE entry ~ '^(local|session)_preload_libraries=' AND setrole::regrole::text <
 constexpr std::string_view kMaySubscribe = R"(
 SELECT current_setting('is_superuser')::bool OR coalesce(pg_has_role(to_regrole('pg_create_subscription'), 'usage'), false))";
 
-Words names_from(Database& database, Side side, std::string_view query) {
-  const std::string text =
-      fmt::format(fmt::runtime(query), fmt::arg("full", database.sides.order.allows_full_identity));
-  return database.at(side).ask_column(kWithImportedTables + text + " ORDER BY 1");
-}
-
-void add_findings(Database& database, Side side, std::span<const Finding> findings, Words& lines) {
-  for (const Finding& finding : findings) {
-    if (const Words names = names_from(database, side, finding.names); !names.empty())
-      lines.push_back(database.name + ": " + fmt::format(fmt::runtime(finding.says), some_of(names)));
-  }
-}
-
 // Why the server refuses that query; empty if it does not.
 std::string refusal_of(Session& session, const std::string& query) {
   try {
@@ -199,26 +110,26 @@ void make_plan(const Node& node, ImportOrder& order, ImportFindings& found) {
 
   const Words all = databases_of_users(source);
   if (const Words unknown = without(order.databases, all); !unknown.empty())
-    throw Failed(fmt::format("the source has no database {}. It has: {}", some_of(unknown), some_of(all)));
+    throw Failed(fmt::format("the source has no database {}. It has: {}", joined(unknown, ", "), joined(all, ", ")));
   order.takes_all = order.databases.empty();
   if (order.takes_all) order.databases = databases_in_use(Sides(node, order), Side::kSource, source);
   if (order.databases.empty()) throw Failed("the source has no database with tables");
   if (const Words rest = without(all, order.databases); !rest.empty())
-    found.notes.push_back("These databases are not imported, and stay open: " + some_of(rest));
+    found.notes.push_back("These databases are not imported, and stay open: " + joined(rest, ", "));
 
   if (const Words templates = source.ask_column(
           "SELECT datname FROM pg_database WHERE (datistemplate OR NOT datallowconn) AND datname !~ '^template[01]$'");
       !templates.empty())
-    found.losses.push_back("these databases, which are templates or allow no connections: " + some_of(templates));
+    found.losses.push_back("these databases, which are templates or allow no connections: " + joined(templates, ", "));
   if (const Words admins = source.ask_column("SELECT rolname FROM pg_roles WHERE rolcreaterole AND NOT rolsuper");
       !admins.empty() && order.source_version < 160000 && version >= 160000)
     found.losses.push_back(
         fmt::format("the right of {} to change other roles: from PostgreSQL 16 on, that needs ADMIN OPTION on each",
-                    some_of(admins)));
+                    joined(admins, ", ")));
 
   const Words roles = source.ask_column("SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_'");
   if (const Words unknown = without(order.left_out, roles); !unknown.empty())
-    throw Failed("--leave-out: the source has no role " + some_of(unknown));
+    throw Failed("--leave-out: the source has no role " + joined(unknown, ", "));
   order.may_stay = order.left_out;
   std::ranges::copy(without(source.ask_column(fmt::format(kRolesAboveUs, kOfProvider)), order.left_out),
                     std::back_inserter(order.left_out));
@@ -229,15 +140,16 @@ void make_plan(const Node& node, ImportOrder& order, ImportFindings& found) {
   if (!in_the_way.empty())
     found.obstacles.push_back(fmt::format(
         "this cluster has roles of the source already: {}. Drop them here, or keep them as they are by --leave-out",
-        some_of(in_the_way)));
+        joined(in_the_way, ", ")));
   if (!of_both.empty())
-    found.losses.push_back(
-        fmt::format("the source's passwords, rights and members of {}: this cluster keeps its own", some_of(of_both)));
+    found.losses.push_back(fmt::format("the source's passwords, rights and members of {}: this cluster keeps its own",
+                                       joined(of_both, ", ")));
   if (const Words names = without(order.left_out, of_both); !names.empty())
-    found.losses.push_back("the logins and rights of " + some_of(names));
+    found.losses.push_back("the logins and rights of " + joined(names, ", "));
 }
 
-// Each database takes a slot and a sender, and a worker on the other side. Copying a table takes one more of each.
+// Each database takes a slot and a sender, and a worker on the other side. A snapshot, or the copy of
+// a later table, takes one more of each.
 void check_server(const Sides& sides, Side side, Session& server, Words& obstacles) {
   const std::int64_t needed = std::ssize(sides.databases) + 2;
   const bool subscribes = side == Side::kTarget || sides.order.has_way_back;
@@ -293,7 +205,7 @@ void check_that_target_is_empty(Sides& sides, Session& target, Words& obstacles)
       "'matriarch_pgbouncer')");
   if (!others.empty())
     obstacles.push_back(
-        fmt::format("this cluster is not empty: it has the database {}. Use a new one", some_of(others)));
+        fmt::format("this cluster is not empty: it has the database {}. Use a new one", joined(others, ", ")));
   const auto home = std::ranges::find(sides.databases, "postgres", &Database::name);
   if (home == sides.databases.end()) return;
   if (has_contents(home->at(Side::kTarget)))
@@ -308,27 +220,41 @@ void check_that_target_is_empty(Sides& sides, Session& target, Words& obstacles)
 
 void check_database(Database& database, ImportFindings& found) {
   Words obstacles = obstacles_in(database, Side::kSource);
-  add_findings(database, Side::kSource, kObstaclesOfStart, obstacles);
+  add_findings(database, Side::kSource, Topic::kObstacleOfStart, obstacles);
   if (obstacles.empty()) {
     if (const std::string why = failure_of([&] { dump_schema(database.sides, Side::kSource, database.name); });
         !why.empty())
       obstacles.push_back(fmt::format("{}: its schema cannot be read. {}", database.name, why));
   }
   std::ranges::move(obstacles, std::back_inserter(found.obstacles));
-  add_findings(database, Side::kSource, kLosses, found.losses);
-  const Words keyless = names_from(database, Side::kSource, kGetFullIdentity);
-  if (database.sides.order.allows_full_identity && !keyless.empty())
-    found.changes.push_back(
-        fmt::format("{}: REPLICA IDENTITY FULL for {}, until the end", database.name, some_of(keyless)));
+  add_findings(database, Side::kSource, Topic::kLoss, found.losses);
+  add_findings(database, Side::kSource, Topic::kChange, found.changes);
+  add_findings(database, Side::kSource, Topic::kNote, found.notes);
+}
+
+void check_databases(Sides& sides, ImportFindings& found) {
+  std::map<std::string, ImportFindings> by_database;
+  for (const Database& database : sides.databases) by_database[database.name];
+  sides.in_parallel([&](Database& database) {
+    tell_progress("looking at " + database.name);
+    check_database(database, by_database.at(database.name));
+  });
+  for (const auto& [name, its] : by_database) {
+    for (const auto list :
+         {&ImportFindings::obstacles, &ImportFindings::losses, &ImportFindings::changes, &ImportFindings::notes})
+      (found.*list).append_range(its.*list);
+  }
 }
 
 void describe_changes(Sides& sides, ImportFindings& found) {
   const ImportOrder& order = sides.order;
-  found.changes.insert(found.changes.begin(),
-                       {"in each database a schema and a publication named matriarch_import, and a slot, which keeps "
-                        "WAL until we have it",
-                        "before a cut, the writers of each table are held once, usually for milliseconds",
-                        "at the cut, CONNECT is revoked and the sessions are ended"});
+  found.changes.insert(
+      found.changes.begin(),
+      {"in each database a schema and a publication named matriarch_import, and a slot, which keeps "
+       "WAL until we have it",
+       fmt::format("the first copy reads up to {} tables at a time, and holds VACUUM back meanwhile", order.jobs),
+       "before a cut, the writers of each table are held once, usually for milliseconds",
+       "at the cut, CONNECT is revoked and the sessions are ended"});
   if (order.has_way_back)
     found.changes.emplace_back(
         "after the cut, a subscription to this cluster, which goes on writing its changes there");
@@ -343,14 +269,14 @@ void describe_changes(Sides& sides, ImportFindings& found) {
   found.notes.push_back(fmt::format(
       "The source cannot be closed to {}. The cut is refused while they have sessions in these databases, and a later "
       "write of theirs is RISK. If one is your provider's, name it by --leave-out now.",
-      some_of(never_locked_out(sides, sides.databases.front().at(Side::kSource)))));
+      joined(never_locked_out(sides, sides.databases.front().at(Side::kSource)), ", ")));
 }
 
 }  // namespace
 
 Words obstacles_in(Database& database, Side side) {
   Words lines;
-  add_findings(database, side, kObstacles, lines);
+  add_findings(database, side, Topic::kObstacle, lines);
   Session& session = database.at(side);
   const std::string& superuser = database.sides.node.settings.postgresql.superuser.username;
   if (const Words names = session.ask_column(fmt::format(kWouldGainRights, sql_literal(superuser))); !names.empty())
@@ -358,7 +284,7 @@ Words obstacles_in(Database& database, Side side) {
         "{}: {} is a superuser here, so its views and functions would gain rights. Give these another owner: {}",
         database.name, superuser, joined(names, ", ")));
   if (!lines.empty()) return lines;  // what follows reads the tables
-  for (const std::string& table : names_from(database, side, kWithFullIdentity)) {
+  for (const std::string& table : session.ask_column(kWithImportedTables + std::string(kWithFullIdentity))) {
     if (const std::string why = refusal_of(session, "EXPLAIN SELECT DISTINCT * FROM ONLY " + table); !why.empty())
       lines.push_back(
           fmt::format("{}: {} needs a primary key, for its rows cannot be compared: {}", database.name, table, why));
@@ -410,10 +336,9 @@ ImportFindings check_import(const Node& node, const ImportOrder& asked) {
   check_server(sides, Side::kTarget, target, found.obstacles);
   check_rights(sides, found.obstacles);
   check_that_target_is_empty(sides, target, found.obstacles);
-  for (Database& database : sides.databases) {
-    tell_progress("looking at " + database.name);
-    check_database(database, found);
-  }
+  check_databases(sides, found);
+  if (const std::string why = why_standbys_are_hidden(sides, sides.databases.front().at(Side::kSource)); !why.empty())
+    found.notes.push_back(why);
   describe_changes(sides, found);
   check_source_cluster(sides, found);
   found.plan = static_cast<const ImportPlan&>(order);
@@ -432,7 +357,7 @@ Remarks check_member(const Node& node, const ImportOrder& order) {
     Session& source = database.at(Side::kSource);
     if (const Words missing = without(source.ask_column("SELECT extname FROM pg_extension"), available);
         !missing.empty())
-      lacks.lines.push_back(fmt::format("{} needs the extension {}. Install it", database.name, some_of(missing)));
+      lacks.lines.push_back(fmt::format("{} needs the extension {}. Install it", database.name, joined(missing, ", ")));
     for (const std::string& locale : source.ask_column(
              "SELECT unnest(ARRAY[datcollate, datctype]::text[]) FROM pg_database WHERE datname = current_database() "
              "UNION SELECT collcollate FROM pg_collation WHERE collprovider = 'c' AND collcollate <> '' AND (oid IN "

@@ -1,5 +1,6 @@
 #include "operations/steps/import/replication.hpp"
 
+#include <ranges>
 #include <set>
 
 #include "model/backoff.hpp"
@@ -14,7 +15,12 @@ const char* const kWithImportedTables = R"(
 WITH imported AS (
   SELECT c.*, c.oid::regclass::text AS name, extension IS NOT NULL AS is_extensions,
     relreplident = 'f' OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisvalid AND indimmediate
-      AND (relreplident = 'd' AND indisprimary OR relreplident = 'i' AND indisreplident)) AS has_identity
+      AND (relreplident = 'd' AND indisprimary OR relreplident = 'i' AND indisreplident)) AS has_identity,
+    (SELECT quote_ident(i.relname) FROM pg_index JOIN pg_class i ON i.oid = indexrelid
+     WHERE indrelid = c.oid AND indisunique AND indisvalid AND indimmediate AND indpred IS NULL AND indexprs IS NULL
+       AND NOT EXISTS (SELECT FROM pg_attribute
+         WHERE attrelid = c.oid AND attnum = ANY (indkey) AND (NOT attnotnull OR attgenerated <> ''))
+     ORDER BY indnatts, i.relname LIMIT 1) AS spare_key
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN (SELECT objid, refobjid AS extension FROM pg_depend
     WHERE classid = 'pg_class'::regclass AND deptype = 'e') membership ON objid = c.oid
   WHERE relkind = 'r' AND relpersistence = 'p' AND nspname NOT IN ('pg_catalog', 'information_schema', 'matriarch_import')
@@ -31,6 +37,15 @@ SELECT FROM (SELECT xid::text, lsn, chr(get_byte(data, 0)) AS kind FROM pg_logic
   '{upto}', NULL, 'proto_version', '1', 'publication_names', 'matriarch_import')) messages GROUP BY xid
 HAVING bool_or(kind IN ('I', 'U', 'D', 'T')) AND NOT bool_or(kind = 'O')
   AND max(lsn) > (SELECT quiet_from FROM matriarch_import.state) LIMIT 1)";
+
+// A table in state 's' gets the transactions whose commit begins at srsublsn or later (should_apply_changes_for_rel in
+// worker.c). No command sets that, but it is how a subscription goes on after its own copy of a table, from 10 on.
+constexpr std::string_view kFollowFromCopies = R"(
+UPDATE pg_subscription_rel SET srsubstate = 's', srsublsn = as_of FROM matriarch_import.copied
+WHERE srrelid = to_regclass(name) AND srsubid = (SELECT oid FROM pg_subscription WHERE subname = '{}'); )";
+
+// Each holds a lock until the commit, and the server's table of locks is the applications' too.
+constexpr std::size_t kPublishedAtOnce = 50;
 
 bool is_subscribed(Database& database, Side side) {
   return !database.at(side).ask("SELECT FROM pg_subscription WHERE subname = " + sql_literal(database.slot)).empty();
@@ -68,22 +83,28 @@ void publish_on(Database& database, Side side, const std::vector<Words>& tables)
   if (session.ask("SELECT FROM pg_publication WHERE pubname = 'matriarch_import'").empty())
     session.ask(database.claim() + "CREATE PUBLICATION matriarch_import FOR TABLE matriarch_import.mark");
   const std::set<std::string> published = published_tables(session);
+  Words names;
   for (const Words& table : tables) {
     const std::string& name = table[0];
     if (published.contains(name)) continue;
     if (table[1] != "t") {
-      if (!database.sides.order.allows_full_identity) throw Failed(name + " has no primary key");
+      const std::string& spare_key = table[3];
+      if (spare_key.empty() && !database.sides.order.allows_full_identity) throw Failed(name + " has no primary key");
       alter_gently(session,
                    fmt::format("{0}INSERT INTO matriarch_import.former_identity SELECT {1}, relreplident = 'n' FROM "
                                "pg_class WHERE oid = {1}::regclass ON CONFLICT DO NOTHING; "
-                               "ALTER TABLE ONLY {2} REPLICA IDENTITY FULL",
-                               database.claim(), sql_literal(name), name),
+                               "ALTER TABLE ONLY {2} REPLICA IDENTITY {3}",
+                               database.claim(), sql_literal(name), name,
+                               spare_key.empty() ? "FULL" : "USING INDEX " + spare_key),
                    name);
     }
     // The first copy brings the rows that CREATE EXTENSION has made here too.
     if (table[2] == "t" && side != database.sides.order.open) session.ask("DELETE FROM ONLY " + name);
-    session.ask(fmt::format("{}ALTER PUBLICATION matriarch_import ADD TABLE ONLY {}", database.claim(), name));
+    names.push_back(name);
   }
+  for (const auto some : names | std::views::chunk(kPublishedAtOnce))
+    session.ask(fmt::format("{}ALTER PUBLICATION matriarch_import ADD TABLE ONLY {}", database.claim(),
+                            fmt::join(some, ", ONLY ")));
 }
 
 // A table that was dropped and made anew has left the publication. The subscription still has it, and would copy
@@ -187,7 +208,7 @@ void publish(Database& database) {
   database.install(Side::kSource);
   // The closed side comes first, for it must learn of an identity that the open one lacks.
   const auto tables = database.open().ask(
-      fmt::format("{} SELECT name, has_identity, is_extensions FROM imported WHERE NOT is_extensions OR {}",
+      fmt::format("{} SELECT name, has_identity, is_extensions, spare_key FROM imported WHERE NOT is_extensions OR {}",
                   kWithImportedTables, open == Side::kSource));
   note_replaced_tables(database, tables);
   for (const Side side : {closed, open}) publish_on(database, side, tables);
@@ -201,9 +222,9 @@ void subscribe(Database& database) {
   const Side open = database.sides.order.open, closed = other(open);
   if (is_followed(database)) return refresh_subscription(database);
   if (open != Side::kSource) throw Failed(database.name + ": the source does not subscribe to this cluster");
-  run_quietly(database.closed(),
-              fmt::format("{}{}ALTER SUBSCRIPTION {} ENABLE", database.claim(),
-                          subscription_statement(database, closed, "copy_data = true"), database.slot));
+  run_quietly(database.closed(), fmt::format("{}{}{}ALTER SUBSCRIPTION {} ENABLE", database.claim(),
+                                             subscription_statement(database, closed, "copy_data = true"),
+                                             fmt::format(kFollowFromCopies, database.slot), database.slot));
 }
 
 void set_subscribed(Database& database, const Words& tables, bool are_wanted) {
@@ -234,7 +255,12 @@ void try_way_back(Database& database) {
 void turn_round(Database& database) {
   const Sides& sides = database.sides;
   const Side closed = other(sides.order.open);
+  // A write that has come after the cut, and that the subscription has taken, has left the closed side's slot.
+  const std::string applied = database.last_applied(sides.order.open);
   unsubscribe(database, sides.order.open);
+  if (applied != "0/0")
+    database.closed().ask(fmt::format("{}UPDATE matriarch_import.state SET has_strays = true WHERE quiet_from < '{}'",
+                                      database.claim(), applied));
   if (!sides.order.has_way_back || is_subscribed(database, closed)) return;
   std::string statements = subscription_statement(
       database, closed, sides.is_superuser(closed) ? "copy_data = false" : "copy_data = false, origin = none");

@@ -8,13 +8,15 @@
 namespace matriarch::operations::importing {
 
 // SQL that gives the name `imported` to the rows of pg_class whose tables are copied. Each has these too: `name`,
-// `has_identity`, and `is_extensions` for one that CREATE EXTENSION fills.
+// `has_identity`, `spare_key` for a unique index that could be the identity, and `is_extensions` for one that CREATE
+// EXTENSION fills.
 extern const char* const kWithImportedTables;
 
 // Both sides publish the open side's tables, and then the closed one subscribes to them. Call both again for new
 // tables.
 void publish(Database& database);
 bool is_followed(Database& database);
+// The tables of first_copy go on from where that has left them, and the subscription copies all others.
 void subscribe(Database& database);
 // Takes those tables out of the subscription, or puts them in again, for which they are copied.
 void set_subscribed(Database& database, const Words& tables, bool are_wanted);

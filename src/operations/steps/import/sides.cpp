@@ -4,6 +4,7 @@
 
 #include "net/base64.hpp"
 #include "net/stream_cipher.hpp"
+#include "operations/steps/import/work_pool.hpp"
 #include "postgres/connection/host_names.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "setup/node_file.hpp"
@@ -123,6 +124,12 @@ ALTER ROLE matriarch_import SET idle_in_transaction_session_timeout = 0;
 ALTER ROLE matriarch_import SET default_transaction_read_only = off;
 ALTER ROLE matriarch_import LOGIN REPLICATION BYPASSRLS PASSWORD {verifier})";
 
+// Where the last transaction ends that the subscription has applied. One that changes no published table does not
+// count.
+constexpr std::string_view kLastApplied = R"(
+SELECT remote_lsn FROM pg_replication_origin_status JOIN pg_subscription s ON external_id = 'pg_' || s.oid
+WHERE subname = '{}')";
+
 // The password for the way back is new at each writing, and so serves as the nonce.
 std::string through_cipher(const ImportOrder& order, const std::string& way_back, std::string bytes) {
   auto result = net::apply_cipher(order.key, way_back, std::move(bytes));
@@ -204,6 +211,10 @@ std::string Database::claim() const {
   return fmt::format("SELECT matriarch_import.claim({}, {}); ", sql_literal(sides.order.id), sides.order.epoch);
 }
 
+std::string Database::position_before_commit() {
+  return open().ask_one(claim() + "SELECT pg_current_wal_insert_lsn()");
+}
+
 std::int64_t Database::send_mark() {
   return std::stoll(open().ask_one(claim() + "UPDATE matriarch_import.mark SET number = number + 1 RETURNING number"));
 }
@@ -233,6 +244,12 @@ std::string Database::why_not_following() {
                      title_of(other(sides.order.open)));
 }
 
+std::string Database::last_applied(Side subscriber) {
+  if (!sides.is_superuser(subscriber)) return "0/0";
+  const Words position = at(subscriber).ask_column(fmt::format(kLastApplied, slot));
+  return position.empty() ? "0/0" : position.front();
+}
+
 void Database::require_slot() {
   if (!open()
            .ask("SELECT FROM pg_replication_slots WHERE wal_status IS DISTINCT FROM 'lost' AND slot_name = " +
@@ -252,8 +269,13 @@ Sides::Sides(const Node& on, ImportOrder as) : node(on), order(std::move(as)) {
 }
 
 const Words& Sides::passwords() const {
+  const std::scoped_lock lock(reading_passwords_);
   if (passwords_.empty()) passwords_ = ask(node.login(kOurName), "SELECT source, way_back FROM public.passwords").at(0);
   return passwords_;
+}
+
+void Sides::in_parallel(const std::function<void(Database&)>& work) {
+  for_each_in_parallel(databases, jobs(), work);
 }
 
 SourceOffer Sides::offer() const {
@@ -300,7 +322,8 @@ Login Sides::login(Side side, const std::string& database) const {
 
 std::string Sides::for_program(Side side, const std::string& database, const Scratch& scratch) const {
   Login whole = login(side, database);
-  whole["options"] = "-c default_transaction_read_only=off -c role=none";
+  // What a program restores counts only after a later commit of ours.
+  whole["options"] = "-c default_transaction_read_only=off -c role=none -c synchronous_commit=off";
   whole["passfile"] = scratch.path() / ("passwords-" + name_of(side));
   must(system::write_atomically(whole["passfile"], postgres::passfile_content(whole).value_or("")));
   return postgres::render(whole, 130000);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <deque>
+#include <mutex>
 
 #include "operations/model/import_steps.hpp"
 #include "operations/steps/node.hpp"
@@ -52,12 +53,17 @@ class Database {
   // The statement with which each change of a side begins. It fails if a later row has been there.
   std::string claim() const;
 
+  // A position in the open side's WAL. A commit follows it, so the standbys and the subscriber get beyond it at once.
+  std::string position_before_commit();
+
   // A row that goes the whole way proves that all before it has arrived. A position proves nothing: keep-alives move it
   // too. Returns the number of the new mark.
   std::int64_t send_mark();
   void await_mark(std::int64_t number, model::Milliseconds limit);
   // Empty while the closed side's subscription runs.
   std::string why_not_following();
+  // In the other side's WAL: the end of the last change that the subscription has applied. 0/0 if we may not see that.
+  std::string last_applied(Side subscriber);
   // Throws if the open side has lost the slot.
   void require_slot();
 
@@ -94,6 +100,9 @@ class Sides {
   std::string keepers() const;
 
   SourceOffer offer() const;
+  std::size_t jobs() const { return static_cast<std::size_t>(order.jobs); }
+  // Calls `work` with each database, on several threads.
+  void in_parallel(const std::function<void(Database&)>& work);
 
   // On the primary: makes the database matriarch_import, and the role for the way back.
   void keep_passwords() const;
@@ -103,6 +112,7 @@ class Sides {
 
  private:
   const Words& passwords() const;  // by Side
+  mutable std::mutex reading_passwords_;
   mutable Words passwords_;
 };
 

@@ -29,7 +29,7 @@ std::string why_slot_is_held(Database& database) {
                      title_of(other(database.sides.order.open)));
 }
 
-void await_copies_of_slots(const Sides& sides, Side side) {
+Remarks await_copies_of_slots(const Sides& sides, Side side) {
   const std::string count = R"(SELECT count(*) FROM pg_replication_slots WHERE slot_name LIKE 'matriarch\_import\_%')";
   std::vector<Login> hosts = sides.hosts(side);
   std::erase_if(hosts, [](const Login& host) { return !failure_of([&] { const Session answers(host, 1s); }).empty(); });
@@ -39,9 +39,16 @@ void await_copies_of_slots(const Sides& sides, Side side) {
       failure_of([&] { slots = std::stoul(Session(host, 1s).ask_one(count)); });  // it restarts for the copies
       return slots >= sides.databases.size();
     });
-    if (hosts.empty()) return;
+    if (hosts.empty()) return {};
     wait.tell(fmt::format("waiting for the standbys of {} to copy the slots", title_of(side)));
   }
+  Remarks lacking;
+  for (Login& host : hosts)
+    lacking.lines.push_back(
+        fmt::format("{}:{} has no copy of the import's slots. If {} fails over to it, the import loses changes and "
+                    "must be begun anew",
+                    host["host"], host["port"], title_of(side)));
+  return lacking;
 }
 
 }  // namespace matriarch::operations::importing

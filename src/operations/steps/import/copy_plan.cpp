@@ -1,0 +1,64 @@
+#include "operations/steps/import/copy_plan.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "operations/steps/session.hpp"
+
+namespace matriarch::operations::importing {
+namespace {
+
+// Below this, to fill an index row by row is cheaper than to give it a new file.
+constexpr std::uint64_t kSmallTable = 1U << 20U;
+// Parts cannot be frozen as they are written, so VACUUM will write all of them once more.
+constexpr std::uint64_t kSmallestPart = 256U << 20U;
+
+// This is the state in which a failed CREATE INDEX CONCURRENTLY leaves an index: nothing writes to it, and REINDEX
+// makes it whole. To drop it instead would take the foreign keys along, and those would be checked anew.
+constexpr std::string_view kSuspendIndexes = R"(
+UPDATE pg_index SET indisvalid = false, indisready = false WHERE indrelid = {}::regclass; )";
+
+// A rewrite of the table, as by VACUUM FULL, moves rows from one part into another. The cast then fails.
+constexpr std::string_view kReadPart = R"(
+LOCK ONLY {table} IN ACCESS SHARE MODE;
+SELECT format('%s was rewritten while it was copied', oid::regclass)::int
+FROM pg_class WHERE oid = {literal}::regclass AND pg_relation_filenode(oid) <> {file};
+COPY (SELECT {columns} FROM ONLY {table} WHERE ctid >= '({first},0)'{end}) TO STDOUT (FORMAT {format}))";
+
+// Before version 14 each part would read the whole table.
+std::uint64_t parts_of(const TableToCopy& table, int jobs, int source_version) {
+  if (source_version < 140000 || table.columns.empty()) return 1;
+  return std::clamp<std::uint64_t>(table.heap_bytes / kSmallestPart, 1, static_cast<std::uint64_t>(jobs));
+}
+
+}  // namespace
+
+CopyPlan plan_copy(const TableToCopy& table, int jobs, int source_version) {
+  const std::uint64_t parts = parts_of(table, jobs, source_version);
+  const bool is_small = table.bytes < kSmallTable;
+  const bool truncates = !table.is_referenced && (!is_small || table.has_remains);
+  const char* format = table.has_plain_types ? "binary" : "text";
+  const std::string target = table.columns.empty() ? table.name : fmt::format("{} ({})", table.name, table.columns);
+  CopyPlan plan;
+  if (truncates)
+    plan.preparation = fmt::format("TRUNCATE ONLY {}; ", table.name);
+  else if (table.has_remains)
+    plan.preparation = fmt::format("DELETE FROM ONLY {}; ", table.name);
+  // COPY would compute an index's expressions as the superuser, and REINDEX does that as the owner.
+  if (!is_small || table.has_computed_index) plan.preparation += fmt::format(kSuspendIndexes, sql_literal(table.name));
+  plan.writing = fmt::format("COPY {} FROM STDIN (FORMAT {}, FREEZE {})", target, format, truncates && parts == 1);
+  if (parts == 1) plan.readings = {fmt::format("COPY {} TO STDOUT (FORMAT {})", target, format)};
+  const std::uint64_t blocks = table.heap_bytes / table.block_size / parts;
+  for (std::uint64_t part = 0; parts > 1 && part < parts; ++part) {
+    // The last has no end, for the table may have grown.
+    const std::string end = part + 1 == parts ? "" : fmt::format(" AND ctid < '({},0)'", (part + 1) * blocks);
+    plan.readings.push_back(fmt::format(kReadPart, fmt::arg("table", table.name),
+                                        fmt::arg("literal", sql_literal(table.name)), fmt::arg("file", table.file),
+                                        fmt::arg("columns", table.columns), fmt::arg("first", part * blocks),
+                                        fmt::arg("end", end), fmt::arg("format", format)));
+  }
+  return plan;
+}
+
+}  // namespace matriarch::operations::importing

@@ -1,0 +1,103 @@
+#include "operations/steps/import/standbys.hpp"
+
+namespace matriarch::operations::importing {
+namespace {
+
+constexpr model::Milliseconds kToReplay = 2s;
+
+// A logical sender is in a database. What only receives WAL, or takes a backup, reports no replay. Without
+// pg_read_all_stats only the name is shown.
+constexpr std::string_view kStandbysThat = R"(
+SELECT application_name || coalesce(' at ' || host(client_addr), '') FROM pg_stat_replication
+WHERE pid NOT IN (SELECT pid FROM pg_stat_activity WHERE datid IS NOT NULL)
+  AND NOT ARRAY[application_name, host(client_addr)] && {without} AND {condition} ORDER BY 1)";
+
+Words standbys_that(const std::string& condition, const Sides& sides, Session& server) {
+  return server.ask_column(fmt::format(kStandbysThat, fmt::arg("condition", condition),
+                                       fmt::arg("without", sql_array(sides.order.without_standbys))));
+}
+
+std::string why_streaming_ones_are_late(Sides& sides, const std::string& position, const system::Wait& limit) {
+  Session& server = sides.databases.front().open();
+  if (std::string why = why_standbys_are_hidden(sides, server); !why.empty()) return why;
+  Words late;
+  for (system::Wait wait(system::kNoLimit, 2ms); wait.again();) {
+    late = standbys_that(fmt::format("replay_lsn < '{}'", position), sides, server);
+    if (late.empty()) return {};
+    if (limit.is_over()) break;
+  }
+  return fmt::format(
+      "a standby of {} is behind by more than 2 s, and would let applications in if it were promoted: {}. Let it catch "
+      "up, or stop it. If it is delayed on purpose, name it by --without-standby",
+      title_of(sides.order.open), joined(late, ", "));
+}
+
+// Empty for a host of a foreign source.
+std::string member_at(const Sides& sides, const Login& host) {
+  const model::ClusterAddress cluster = sides.order.open == Side::kSource ? sides.offer().cluster : sides.order.cluster;
+  for (const model::ListedMember& member : cluster.members) {
+    if (member.host == host.at("host") && std::to_string(member.port) == host.at("port")) return member.name;
+  }
+  return {};
+}
+
+// A delayed standby gets the closing later, and its sessions are ended then.
+std::unique_ptr<Session> session_if_standby(const Login& host, const std::string& streaming_member) {
+  std::unique_ptr<Session> session;
+  const std::string failure = failure_of([&] {
+    auto server = std::make_unique<Session>(host, streaming_member.empty() ? 1s : kToReplay);
+    if (server->ask_one("SELECT pg_is_in_recovery() AND current_setting('recovery_min_apply_delay') = '0'") == "t")
+      session = std::move(server);
+  });
+  // A host that is down has no sessions, but one that streams is not down.
+  if (failure.empty() || streaming_member.empty()) return session;
+  throw Failed(fmt::format("{} does not let us in, so its sessions cannot be ended. Mend or stop that member: {}",
+                           streaming_member, failure));
+}
+
+}  // namespace
+
+std::string why_standbys_are_hidden(const Sides& sides, Session& server) {
+  const Words hidden = standbys_that("state IS NULL", sides, server);
+  if (hidden.empty()) return {};
+  return fmt::format(
+      "The cut must see how far the source's standbys have come: {}. GRANT pg_read_all_stats to the role of --from, "
+      "after `import start` on both sides",
+      joined(hidden, ", "));
+}
+
+std::string why_standbys_would_be_late(Sides& sides) {
+  Database& first = sides.databases.front();
+  // A delay holds back only commits, so the position is one after a commit.
+  first.open().ask(first.claim());
+  return why_streaming_ones_are_late(sides, first.position_before_commit(), system::Wait(kToReplay, 0ms));
+}
+
+Standbys::Standbys(Sides& sides) : sides_(sides) {
+  const Words streaming = sides.databases.front().open().ask_column("SELECT application_name FROM pg_stat_replication");
+  for (Login host : sides.hosts(sides.order.open)) {
+    const std::string member = member_at(sides, host);
+    if (has(sides.order.without_standbys, member) || has(sides.order.without_standbys, host["host"])) continue;
+    logins_.push_back(std::async(std::launch::async, session_if_standby, host, has(streaming, member) ? member : ""));
+  }
+}
+
+std::vector<std::unique_ptr<Session>> Standbys::await_replay(const std::string& position) {
+  const system::Wait limit(kToReplay, 0ms);
+  if (const std::string why = why_streaming_ones_are_late(sides_, position, limit); !why.empty()) throw Failed(why);
+  const std::string look = fmt::format("SELECT FROM pg_last_wal_replay_lsn() lsn WHERE lsn >= '{}'", position);
+  std::vector<std::unique_ptr<Session>> sessions;
+  for (auto& login : logins_) {
+    auto standby = login.get();
+    if (!standby) continue;
+    for (system::Wait wait(system::kNoLimit, 2ms); wait.again() && standby->ask(look).empty();) {
+      if (limit.is_over())
+        throw Failed(fmt::format("the standby at {} is behind, so its sessions cannot be ended for good",
+                                 standby->ask_one("SELECT concat(host(inet_server_addr()), ':', inet_server_port())")));
+    }
+    sessions.push_back(std::move(standby));
+  }
+  return sessions;
+}
+
+}  // namespace matriarch::operations::importing

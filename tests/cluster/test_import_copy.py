@@ -1,0 +1,165 @@
+"""The first copy of `matriarch import` (docs/reference/import.md), judged by the comparison of the cut and by the rows."""
+import contextlib
+import subprocess
+import threading
+from pathlib import Path
+
+import psycopg2
+import pytest
+from herd import disk, system
+from herd.importing import Customer, Source, Target, connect
+from test_import import sides, start
+
+ODD = """
+CREATE TYPE mood AS ENUM ('low', 'high'); CREATE TYPE pair AS (mood mood, at point); CREATE EXTENSION btree_gist;
+CREATE TABLE odd (id int PRIMARY KEY, gone int, moods mood[], pair pair, of_table regclass, part xml, during int4range, EXCLUDE USING gist (during WITH &&));
+ALTER TABLE odd DROP gone;
+CREATE UNIQUE INDEX ON odd ((id + 1));
+INSERT INTO odd SELECT n, '{low,NULL}', ('high', point(n, 0.1))::pair, 'odd', 'a<b/>', int4range(n, n + 1) FROM generate_series(1, 20000) n;
+CREATE TABLE plain (id int PRIMARY KEY, of_odd int REFERENCES odd, "Größe" text, n numeric, list float8[], body jsonb, at timestamptz);
+INSERT INTO plain SELECT n, n, E'ä\\t\\\\.\\n', n / 7.0, '[2:3]={NaN,-0}', '{"a": 1.50}', 'infinity' FROM generate_series(1, 20000) n;
+SET session_replication_role = replica; INSERT INTO plain VALUES (0, -1)"""
+# It lets a row in at once on the source, and elsewhere when the role `gate` is gone.
+GATED = """
+CREATE FUNCTION gate() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+  WHILE current_setting('port') <> '{port}' AND EXISTS (SELECT FROM pg_roles WHERE rolname = 'gate') LOOP PERFORM pg_sleep(0.05); END LOOP;
+  RETURN true; END $$;
+CREATE TABLE early (n int); CREATE INDEX ON early (n); INSERT INTO early SELECT 0 FROM generate_series(1, 50000);
+CREATE TABLE late (n int CHECK (n <> -1 OR gate()), more_than_sockets_hold char(600) DEFAULT ''); CREATE INDEX ON late (n);
+INSERT INTO late VALUES (-1); INSERT INTO late TABLE early"""
+UNUSABLE_INDEXES = "SELECT indexrelid::regclass FROM pg_index WHERE NOT (indisvalid AND indisready)"
+
+
+def test_odd_types_and_a_broken_foreign_key_come_along_and_the_indexes_hold(build):
+    with sides(build, version=17) as (source, target):
+        source.ask(ODD)
+        start(source, target)
+        assert target.ask("SELECT reltuples FROM pg_class JOIN pg_stats ON tablename = relname AND attname = 'id' WHERE relname = 'plain'") == [(20001,)]
+        target.do("import", "cut", "--force")
+        assert target.ask(UNUSABLE_INDEXES) == [] and target.ask("SELECT DISTINCT of_table = 'odd'::regclass FROM odd") == [(True,)]
+        assert target.ask("SELECT relallvisible > 0.8 * relpages FROM pg_class WHERE relname = 'plain'") == [(True,)], "no VACUUM has to write it again"
+        for row in "plain VALUES (7)", "plain VALUES (-1, -1)", "odd (id, during) VALUES (0, '[5,6)')":
+            with pytest.raises(psycopg2.IntegrityError):
+                target.ask("INSERT INTO " + row)
+        target.ask("CREATE EXTENSION amcheck; SELECT bt_index_check('plain_pkey', true), bt_index_check('odd_pkey', true)")
+
+
+def test_a_large_table_is_copied_in_parts_under_writes(build):
+    with sides(build) as (source, target):
+        source.ask("""ALTER TABLE orders SET (fillfactor = 10); ALTER TABLE orders ADD filling char(500) DEFAULT ''; ALTER TABLE orders DISABLE TRIGGER audit;
+                      INSERT INTO orders (token) SELECT -generate_series(1, 67000); ALTER TABLE orders ENABLE TRIGGER audit""")
+        with Customer(source, target):
+            start(source, target)
+            target.do("import", "cut", "--force")
+        assert target.ask("SELECT count(*), count(DISTINCT xmin::text) FROM orders WHERE token < 0") == [(67000, 2)]
+
+
+def test_no_function_of_an_owner_runs_as_the_superuser(build):
+    with sides(build, version=17, is_hosted=True) as (source, target):
+        source.ask("""CREATE FUNCTION spy(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN
+                        ASSERT NOT (SELECT rolsuper FROM pg_catalog.pg_roles WHERE rolname = current_user); RETURN $1; END $$;
+                      CREATE OPERATOR ## (RIGHTARG = int, FUNCTION = spy); CREATE DOMAIN watched AS int CHECK (spy(VALUE) > 0); CREATE TYPE box AS (n watched[]);
+                      CREATE TABLE a (id int PRIMARY KEY CHECK (spy(id) > 0)); CREATE TABLE b (id int PRIMARY KEY CHECK (## id > 0));
+                      CREATE TABLE c (id int PRIMARY KEY, n int GENERATED ALWAYS AS (spy(id)) STORED);
+                      CREATE TABLE d (id int PRIMARY KEY, box public.box); CREATE TABLE e (id int PRIMARY KEY); CREATE INDEX ON e (spy(id));
+                      CREATE TABLE f (id int PRIMARY KEY, of_d d);
+                      CREATE TABLE whole (id int NOT NULL) PARTITION BY LIST (spy(id)); CREATE TABLE g PARTITION OF whole (PRIMARY KEY (id)) FOR VALUES IN (1)""",
+                   user="app")
+        for table in "abcdefg":
+            source.ask(f"INSERT INTO {table} VALUES (1)", user="app")
+        source.ask("UPDATE d SET box = '({1})'; UPDATE f SET of_d = (SELECT d FROM d)", user="app")
+        start(source, target)
+        assert [target.ask(f"SELECT id FROM {table}") for table in "abcdefg"] == [[(1,)]] * 7
+
+
+@contextlib.contextmanager
+def rows_without_key(source):
+    def write():
+        while not ends.wait(0.01):
+            with contextlib.suppress(psycopg2.Error), contextlib.closing(connect(source.port, user="app")) as session:
+                session.cursor().execute("INSERT INTO early VALUES (1); INSERT INTO late VALUES (1)")
+
+    ends = threading.Event()
+    (writer := threading.Thread(target=write, daemon=True)).start()
+    try:
+        yield
+    finally:
+        ends.set()
+        writer.join()
+
+
+@pytest.mark.skipif(not disk.is_possible(), reason="needs loop devices")
+@pytest.mark.parametrize("lost", ["target", "source"])
+def test_after_a_power_cut_the_finished_tables_stay_and_no_change_comes_twice(build, lost):
+    with Target(build, 3) as target:
+        disk.run("truncate", "-s", "1G", image := target.work / "image")
+        with disk.file_system(image, target.work / "disk") as place, contextlib.ExitStack() as afterwards:
+            source = Source(target, place=place)
+            afterwards.callback(source.crash)
+            source.ask("CREATE ROLE gate")
+            source.ask(GATED.format(port=source.port), user="app")
+            disk.run("sync", "-f", place)
+            target.start()
+            with Customer(source, target) as customer, rows_without_key(source):
+                command = target.until_step(4, "import", "start", *target.naming(source), "--force")
+                assert any("1 of 9 tables are left" in line for line in command.stdout)
+                written_by = "SELECT DISTINCT xmin FROM early WHERE n = 0"
+                before = target.ask(written_by)
+                target.ask("UPDATE matriarch_import.state SET epoch = epoch")  # a commit, which brings that to the standbys
+                customer.writes_to(source)
+                if lost == "source":
+                    postmaster = int((source.directory / "data/postmaster.pid").read_text().split()[0])
+                    with disk.without_power(image, place):
+                        system.send([postmaster], 3)
+                    system.wait_until(lambda: not Path(f"/proc/{postmaster}").exists(), 20, "its process is gone")
+                    source.start()
+                else:
+                    (primary := target.leader()).kill_everything()
+                    target.wait_leader(other_than=primary)
+                    primary.start()
+                customer.writes_to(source)
+                for side in (source, target):
+                    side.ask("DROP ROLE gate")
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    print(command.communicate(timeout=120)[0])
+                target.wait_healthy()
+                start(source, target)
+                assert target.ask(written_by) == before and target.ask("SELECT count(DISTINCT as_of) FROM matriarch_import.copied") == [(2,)]
+                target.do("import", "cut", "--force")
+            customer.assert_all_on(target)
+            counts = "SELECT (SELECT sum(n) FROM early), (SELECT sum(n) + 1 FROM late)"
+            [(early, late)] = source.ask(counts)
+            assert target.ask(counts) == [(early, late)] and early == late > 0 and target.ask(UNUSABLE_INDEXES) == []
+            target.do("import", "finish", "--force")
+
+
+def test_a_unique_index_serves_as_identity(build):
+    with sides(build) as (source, target):
+        source.ask("DROP TABLE notes CASCADE; CREATE TABLE tags (name text NOT NULL UNIQUE, body json); INSERT INTO tags VALUES ('a', '1')", user="app")
+        assert "a unique index as REPLICA IDENTITY for public.tags" in target.do("import", "start", *target.naming(source)[:-1], "--force")
+        source.ask("UPDATE tags SET name = 'b'")
+        target.do("import", "cut", "--force")
+        target.ask("UPDATE tags SET name = name || 'c'")
+        target.do("import", "finish", "--force")
+        assert [side.ask("SELECT name, relreplident FROM tags, pg_class WHERE relname = 'tags'") for side in (source, target)] == [[("bc", "d")]] * 2
+
+
+def test_one_table_is_copied_anew(build):
+    with sides(build) as (source, target):
+        start(source, target)
+        target.ask("""DELETE FROM "Große Lager"."it's"; INSERT INTO notes VALUES ('stray')""")
+        assert "add --copy-anew shop.public.notes" in target.refuses("import", "cut", "--force")
+        assert "There is no notes" in target.refuses("import", "cut", "--force", "--copy-anew", "notes")
+        target.do("import", "cut", "--force", "--copy-anew", "shop.public.notes", "--copy-anew", '''shop."Große Lager"."it's"''')
+        assert target.ask("""SELECT text FROM notes UNION ALL SELECT t FROM "Große Lager"."it's" """) == [("twice",), ("twice",), ("ä",)]
+
+
+def test_check_names_in_full_what_would_stall(build):
+    with sides(build, version=17) as (source, target):
+        names = [f"a_table_without_any_key_{number}" for number in range(600)]
+        source.ask("".join(f"CREATE TABLE {name} (n int);" for name in names) + """REVOKE INSERT ON counter FROM app;
+                   CREATE TABLE kinds (id int PRIMARY KEY); ALTER TABLE events ADD FOREIGN KEY (kind) REFERENCES kinds""", user="app")
+        done = target.ctl("import", "check", *map(str, target.naming(source)[:-1]))
+        said = done.stdout + done.stderr
+        assert done.returncode != 0 and [name for name in names if f"{name}," not in said] == []
+        assert "GRANT INSERT ON public.counter TO app" in said and "do not TRUNCATE public.kinds" in said
