@@ -32,6 +32,7 @@ def test_two_builds_of_one_commit_give_the_same_debs(published):
 
 def test_every_file_is_there_and_has_a_signed_checksum(published, files, architectures, tmp_path):
     kinds = ["source.tar.gz", "chart.tgz", "libraries.md", *(kind for one in architectures for kind in (f"linux-{one}.tar.gz", f"image-{one}.tar.zst"))]
+    kinds += [f"image-15-{one}.tar.zst" for one in architectures]
     assert [kind for kind in kinds if not list(files.glob(f"*{kind}"))] == []
     fetch, verify = blocks("docs/packages.md", "## Making a release")[0]
     as_a_user = {"shell": True, "env": {"GNUPGHOME": str(tmp_path)}, "capture_output": True, "text": True}
@@ -100,6 +101,7 @@ def test_the_image_has_the_program_and_the_pages_that_it_names(files, releaser, 
     root = output("podman", "image", "mount", name)
     try:
         assert output("chroot", root, "matriarch", "--version") == f"matriarch {output('dpkg-deb', '--field', deb, 'Version')}"
+        run("chroot", root, "test", "-x", "/usr/lib/postgresql/17/bin/postgres")
         run("chroot", root, "test", "-s", "/usr/share/doc/matriarch/reference/rehearsal.md")
     finally:
         run("podman", "image", "unmount", name)
