@@ -9,6 +9,17 @@
 namespace matriarch::checks {
 namespace {
 
+// What is done in another way where members and poolers are Pods.
+struct Wording {
+  const char *placeholder, *on_hosts, *in_pods;
+};
+constexpr Wording kWordings[] = {
+    {"{ask routers}", "on the router's host: systemctl status 'matriarch-*'",
+     "kubectl logs --prefix --all-containers -l application=matriarch-pooler,cluster-name={cluster}"},
+    {"{install}", "install the package", "set `image` to one"},
+    {"{reload each}", "on each, reload its service with systemctl", "kubectl rollout restart statefulset {cluster}"},
+};
+
 // A step that names a unit is about the member's service, which Kubernetes keeps running if it can.
 Step for_kubectl(const Step& step) {
   if (step.host.empty() || step.kind != Step::Kind::kCommand) return step;
@@ -23,6 +34,8 @@ Step for_kubectl(const Step& step) {
 Advice advice_from(const Step& step, const Program& program, std::string_view cluster, std::string_view member,
                    std::string_view unit) {
   const auto fill_in = [&](std::string& text, bool is_for_shell) {
+    for (const Wording& wording : kWordings)
+      boost::replace_all(text, wording.placeholder, program.is_in_pod ? wording.in_pods : wording.on_hosts);
     boost::replace_all(text, "{matriarch}", step.host == Step::kMember ? program.on_member : program.here);
     boost::replace_all(text, "{unit}", unit.empty() ? "matriarch@{cluster}" : model::shell_word(unit));
     boost::replace_all(text, "{cluster}", is_for_shell ? model::shell_word(cluster) : std::string(cluster));

@@ -153,7 +153,7 @@ std::vector<Check> difference_rows() {
        Verdict::kWarn,
        "a fingerprint of each member's restapi.authentication",
        "Members refuse each other's requests, and those of commands.",
-       {"give all nodes' files the same restapi.authentication", "then on each, reload its service with systemctl"},
+       {"give all nodes' files the same restapi.authentication", "then {reload each}"},
        among_members(api_logins_differ)},
       {"settings_differ", Verdict::kWarn, "the configuration files of members that may lead",
        "A failover would change a setting.",

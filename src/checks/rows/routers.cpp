@@ -25,8 +25,7 @@ Findings routers_outdated(const Look& look) {
 }  // namespace
 
 std::vector<Check> router_rows() {
-  const Step ask_services{"on the router's host: systemctl status 'matriarch-*'",
-                          "for a host that is gone: {matriarch} route PROGRAM --remove --name HOST"};
+  const Step ask_services{"{ask routers}", "for a host that is gone: {matriarch} route PROGRAM --remove --name HOST"};
   return {
       {"router_astray", Verdict::kRisk, "where each router leads", "A router does not lead to the primary.",
        ask_services, by_probe("router_astray")},

@@ -53,6 +53,16 @@ TEST(Advice, OnAMemberNamesNoAddress) {
             "matriarch -d https://pg-b:8008 -k route haproxy");
 }
 
+TEST(Advice, InAPodNamesNoServiceAndNoPackage) {
+  Program program("matriarch");
+  program.is_in_pod = true;
+  for (const Check& check : all_checks()) {
+    EXPECT_THAT(advice_from(check.next, program, "orders", "orders-1").text(),
+                testing::Not(testing::ContainsRegex("systemctl|install the package|[{][a-z]")))
+        << check.name;
+  }
+}
+
 TEST(Advice, IsNoCommandWhileAPersonMustFillInOrEdit) {
   for (const Check& check : all_checks()) {
     const Advice advice = for_pg_a(check.next);
