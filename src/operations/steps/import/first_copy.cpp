@@ -1,6 +1,7 @@
 #include "operations/steps/import/first_copy.hpp"
 
 #include <atomic>
+#include <ranges>
 #include <set>
 
 #include "checks/words.hpp"
@@ -14,7 +15,8 @@ namespace {
 
 constexpr const char* kCopier = "Matriarch import copy";
 // What a table costs beside its rows, as bytes that could be copied in that time.
-constexpr std::uint64_t kWorkOfTable = 100U << 10U;
+constexpr std::uint64_t kWorkOfTable = 100U << 10U, kWorkOfJob = 16U << 20U;
+constexpr std::size_t kAnalyzedInOneJob = 10;
 
 constexpr const char* kNoteOfCopies =
     "CREATE TABLE IF NOT EXISTS matriarch_import.copied (name text PRIMARY KEY, as_of pg_lsn NOT NULL)";
@@ -83,7 +85,8 @@ constexpr const char* kLasting = "SET LOCAL synchronous_commit = on; ";
 // ANALYZE of a partitioned table includes its partitions.
 constexpr const char* kTablesToAnalyze = R"(
 SELECT oid::regclass FROM pg_class
-WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND NOT relispartition AND oid >= 16384)";
+WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND NOT relispartition AND oid >= 16384
+  AND relnamespace <> 'matriarch_import'::regnamespace)";
 
 // Nothing of the copy counts before the commit that subscribes, and that waits for the standbys.
 Login login_of_copier(const Database& database, Side side) {
@@ -262,12 +265,19 @@ class FirstCopy {
     if (work.tables.empty()) return end_database(work.database);
     const bool reads = !std::ranges::all_of(work.tables, &TableInWork::has_rows);
     const Shared snapshot = reads ? take_snapshot(work.database) : nullptr;
+    // A thread that takes a job of another database logs in twice, so small tables go together.
     std::vector<WorkPool::Job> jobs;
-    jobs.reserve(work.tables.size());
-    for (TableInWork& table : work.tables) {
-      jobs.push_back(job_for(work, table, [this, &work, &table, snapshot](Copier& copier) {
-        table.has_rows ? begin_indexes(work, table, copier) : begin_table(work, table, snapshot, copier);
-      }));
+    for (auto next = work.tables.begin(); next != work.tables.end();) {
+      const auto first = next;
+      for (std::uint64_t size = 0; next != work.tables.end() && size < kWorkOfJob; ++next)
+        size += next->bytes + kWorkOfTable;
+      jobs.emplace_back([this, &work, first, next, snapshot](std::size_t worker) {
+        for (TableInWork& table : std::ranges::subrange(first, next)) {
+          job_for(work, table, [&](Copier& copier) {
+            table.has_rows ? begin_indexes(work, table, copier) : begin_table(work, table, snapshot, copier);
+          })(worker);
+        }
+      });
     }
     pool_.put_first(std::move(jobs));
   }
@@ -377,20 +387,23 @@ void copy_rows(Sides& sides) {
 
 void analyze_tables(Sides& sides) {
   std::vector<Copier> copiers(sides.jobs());
-  std::vector<WorkPool::Job> jobs;
-  std::atomic<std::size_t> done = 0;
-  for (Database& database : sides.databases) {
-    for (const std::string& table : database.closed().ask_column(kTablesToAnalyze)) {
-      jobs.emplace_back([&, table](std::size_t worker) {
-        copiers[worker].at(Side::kTarget, database).ask("ANALYZE " + table, kLongestStep);
-        ++done;
-      });
-    }
-  }
-  const std::size_t all = jobs.size();
+  std::atomic<std::size_t> all = 0, done = 0;
   WorkPool pool;
-  pool.put_first(std::move(jobs));
-  pool.run(copiers.size(), [&] { tell_progress(fmt::format("{} % of {} tables", 100 * done / all, all)); });
+  const auto analyze_in = [&](Database& database) {
+    const Words tables = database.closed().ask_column(kTablesToAnalyze);
+    all += tables.size();
+    for (const auto some : tables | std::views::chunk(kAnalyzedInOneJob)) {
+      pool.put_first({[&, names = std::ranges::to<Words>(some)](std::size_t worker) {
+        copiers[worker].at(Side::kTarget, database).ask("ANALYZE " + joined(names, ", "), kLongestStep);
+        done += names.size();
+      }});
+    }
+  };
+  sides.in_parallel(analyze_in);
+  // The standbys will restart for the slots of the way back, and would replay much of the copy again.
+  pool.put_first({[&](std::size_t) { ask(sides.login(Side::kTarget), "CHECKPOINT", kLongestStep); }});
+  pool.run(copiers.size(),
+           [&] { tell_progress(fmt::format("{} % of {} tables", 100 * done / (all + 1), all.load())); });
 }
 
 }  // namespace matriarch::operations::importing
