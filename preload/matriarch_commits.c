@@ -212,7 +212,7 @@ static void put_when_confirmed(char type, const char* message, size_t length) {
     // A flush ends with a record or with a page. In the second case only a record that has been decoded is whole.
     if (confirmed % XLOG_BLCKSZ != 0)
       whole_records_end = confirmed;
-    else if (message[0] == 'w')
+    else if (type == 'd' && message[0] == 'w')  // CopyDone has no body
       whole_records_end = Min(MyWalSnd->sentPtr + 1, confirmed);
   }
   next_methods->putmessage_noblock(type, message, length);

@@ -201,6 +201,19 @@ def test_a_keep_alive_vouches_for_no_record_that_is_half_flushed(server):
     client.close()
 
 
+def test_a_stream_can_end_at_the_end_of_a_page(server):
+    server.name_standby("")
+    bystander = server.connect()
+    address = bystander.get_dsn_parameters()
+    server.ask("INSERT INTO t VALUES (0)")
+    server.ask("SELECT pg_switch_wal()")
+    [(end,)] = server.ask("SELECT pg_current_wal_flush_lsn()")
+    subprocess.run([system.POSTGRES_BIN / "pg_recvlogical", "--slot=changes", "--start", "--no-loop", f"--endpos={end}", "--file=-",
+                    "--dbname=" + " ".join(f"{key}={address[key]}" for key in ("host", "port", "user", "dbname"))], check=True, timeout=20)
+    time.sleep(MOMENT_S)
+    execute(bystander, "SELECT")
+
+
 def test_the_snapshot_of_a_new_slot_has_no_commit_that_waits(server):
     first, second = server.connect(), server.connect()
     copier = server.connect(replication="database")
