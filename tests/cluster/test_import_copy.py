@@ -102,7 +102,7 @@ def test_after_a_power_cut_the_finished_tables_stay_and_no_change_comes_twice(bu
             target.start()
             with Customer(source, target) as customer, rows_without_key(source):
                 command = target.until_step(4, "import", "start", *target.naming(source), "--force")
-                assert any("1 of 9 tables are left" in line for line in command.stdout)
+                assert any("1 of 8 tables are left" in line for line in command.stdout)
                 written_by = "SELECT DISTINCT xmin FROM early WHERE n = 0"
                 before = target.ask(written_by)
                 target.ask("UPDATE matriarch_import.state SET epoch = epoch")  # a commit, which brings that to the standbys
@@ -131,6 +131,84 @@ def test_after_a_power_cut_the_finished_tables_stay_and_no_change_comes_twice(bu
             [(early, late)] = source.ask(counts)
             assert target.ask(counts) == [(early, late)] and early == late > 0 and target.ask(UNUSABLE_INDEXES) == []
             target.do("import", "finish", "--force")
+
+
+FAMILY = """
+CREATE TABLE parent (id int PRIMARY KEY, filling char(200) DEFAULT ''); INSERT INTO parent SELECT generate_series(1, {rows});
+ALTER TABLE late ADD of_parent int REFERENCES parent; CREATE TABLE prices (id int PRIMARY KEY); INSERT INTO prices VALUES (1), (2);
+CREATE TABLE codes (id int PRIMARY KEY); INSERT INTO codes VALUES (1)"""
+
+
+@contextlib.contextmanager
+def held_in_the_copy(source, target, *options, scale=3):
+    """At `late`, which is smaller than `parent` and larger than the other tables. Afterwards the command has succeeded.
+    At scale 1 both are in one job, so that the index of `parent` is not built yet."""
+    source.ask("CREATE ROLE gate")
+    source.ask(GATED.format(port=source.port).replace("char(600)", f"char({115 * scale})") + ";" + FAMILY.format(rows=40000 * scale), user="app")
+    command = target.until_step(4, "import", "start", *target.naming(source), "--force", *options)
+    system.wait_until(lambda: target.ask("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), 60, "the copy is at the gate")
+    yield command
+    for side in (source, target):
+        side.ask("DROP ROLE gate")
+    print(command.communicate(timeout=120)[0])
+    assert command.returncode == 0
+
+
+def test_tables_that_are_rewritten_or_made_anew_during_the_copy_arrive_whole(build):
+    with sides(build) as (source, target):
+        with held_in_the_copy(source, target, "--jobs=1"):
+            for side in (source, target):
+                side.ask("ALTER TABLE prices ALTER id TYPE bigint")
+            source.ask("DROP TABLE codes; CREATE TABLE codes (id int PRIMARY KEY); INSERT INTO codes VALUES (7)", user="app")
+        assert target.ask("TABLE prices ORDER BY 1") == [(1,), (2,)]
+        target.do("import", "cut", "--force")
+        assert target.ask("TABLE codes") == [(7,)]
+
+
+def test_a_table_that_is_made_anew_after_its_copy_loses_its_old_rows(build):
+    with sides(build) as (source, target):
+        with held_in_the_copy(source, target):
+            system.wait_until(lambda: target.ask("TABLE prices"), 30, "it is copied")
+            source.ask("DROP TABLE prices; CREATE TABLE prices (id int PRIMARY KEY); INSERT INTO prices VALUES (2), (3)", user="app")
+        target.do("import", "cut", "--force")
+        assert target.ask("TABLE prices ORDER BY 1") == [(2,), (3,)]
+
+
+@pytest.mark.parametrize("meanwhile", ["TRUNCATE parent, late; INSERT INTO parent VALUES (1); INSERT INTO late VALUES (1, '', 1)",
+                                       "SELECT pg_drop_replication_slot('matriarch_import_1')"], ids=["truncate", "lost slot"])
+def test_a_copy_goes_on_with_a_table_that_others_refer_to(build, meanwhile):
+    with sides(build) as (source, target):
+        with held_in_the_copy(source, target, "--jobs=1", scale=1):
+            source.ask("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'mover'")
+            source.ask(meanwhile)
+            target.ask("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
+        assert "import_stalled" not in target.findings()
+        target.do("import", "cut", "--force")
+        assert target.ask(UNUSABLE_INDEXES) == []
+
+
+def test_rows_that_a_corrupt_index_has_let_in_are_mended_at_the_source(build):
+    with sides(build) as (source, target):
+        ready = "UPDATE pg_index SET indisready = {} WHERE indexrelid = 'names_name_key'::regclass"
+        source.ask("CREATE TABLE names (id serial PRIMARY KEY, name text UNIQUE); INSERT INTO names (name) SELECT md5(generate_series(1, 30000)::text)")
+        for statement in ready.format(False), "INSERT INTO names VALUES (0, md5('1'))", ready.format(True):
+            source.ask(statement)
+        assert "Mend them there" in target.refuses("import", "start", *target.naming(source), "--force")
+        source.ask("DELETE FROM names WHERE id = 0")
+        start(source, target)
+        target.do("import", "cut", "--force")
+
+
+def test_half_a_copy_is_not_offered_for_a_lost_source(build):
+    with sides(build) as (source, target):
+        source.ask("CREATE ROLE gate")
+        source.ask(GATED.format(port=source.port), user="app")
+        command = target.until_step(4, "import", "start", *target.naming(source), "--force")
+        system.wait_until(lambda: target.ask("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), 60, "the copy is at the gate")
+        source.crash()
+        said = target.do("import", "back", "--without-source", "--force")
+        assert "the first copy has not ended" in said and not [line for line in said.splitlines() if line.strip().startswith("GRANT")]
+        assert command.wait(30) != 0
 
 
 def test_a_unique_index_serves_as_identity(build):

@@ -39,6 +39,15 @@ def test_a_standby_that_is_not_named_gets_the_closing_and_a_delayed_one_needs_a_
         assert not is_open(prompt)
 
 
+def test_a_standby_in_the_list_of_hosts_can_be_left_out_by_its_name(build):
+    with sides(build) as (source, target):
+        port = source.add_standby(target, "paused")
+        target.do("import", "start", "--from", f"host=127.0.0.1,127.0.0.1 port={source.port},{port} user=mover", *target.naming(source)[2:], "--force")
+        source.run("psql", "-h", source.directory, "-p", port, "-U", "postgres", "-c", "SELECT pg_wal_replay_pause()")
+        assert "if it were promoted: paused" in target.refuses("import", "cut", "--force")
+        target.do("import", "cut", "--force", "--without-standby", "paused")
+
+
 def test_a_write_after_the_mark_calls_the_cut_off(build):
     with sides(build) as (source, target):
         source.add_standby(target, "slow", "-c recovery_min_apply_delay=1s")  # so that the cut lasts

@@ -56,11 +56,11 @@ def test_what_would_gain_a_superusers_rights_is_refused(build):
         source.ask("CREATE ROLE setup LOGIN SUPERUSER PASSWORD 'setup'")
         source.ask("""ALTER ROLE postgres RENAME TO provider; CREATE ROLE postgres; GRANT postgres TO mover; ALTER ROLE mover BYPASSRLS; GRANT app TO postgres;
             SET ROLE postgres; CREATE TABLE letters (id int PRIMARY KEY); ALTER TABLE letters ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
-            CREATE VIEW inbox AS TABLE letters; CREATE VIEW harmless AS TABLE counter;
+            CREATE VIEW inbox AS TABLE letters; CREATE VIEW harmless AS TABLE counter; CREATE VIEW hashes AS SELECT rolpassword FROM pg_authid;
             CREATE FUNCTION run(text) RETURNS void LANGUAGE plpgsql SECURITY DEFINER AS 'BEGIN EXECUTE $1; END'""", user="setup")
         said = target.refuses("import", "check", *target.naming(source))
-        assert "public.inbox, public.run(text)" in said and "harmless" not in said
-        source.ask("ALTER VIEW inbox OWNER TO app; ALTER FUNCTION run OWNER TO app", user="setup")
+        assert "public.hashes, public.inbox, public.run(text)" in said and "harmless" not in said
+        source.ask("DROP VIEW hashes; ALTER VIEW inbox OWNER TO app; ALTER FUNCTION run OWNER TO app", user="setup")
         assert "Nothing is in the way" in target.do("import", "check", *target.naming(source))
 
 

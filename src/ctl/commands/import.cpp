@@ -97,6 +97,13 @@ int report_import(Console& console, const Operation& operation) {
   return code;
 }
 
+// A script must not go on to the cut.
+int report_start(Console& console, const Operation& operation) {
+  const int code = report_import(console, operation);
+  if (operation.goes_back()) throw Failure{"the import was abandoned meanwhile"};
+  return code;
+}
+
 int start_import(Context& context, Console& console, const SourceOptions& options, bool force) {
   if (const auto found = console.find("import"); found && found->state != operations::State::kEnded) {
     const std::string& source = std::get<Import>(found->kind).source;
@@ -112,13 +119,13 @@ int start_import(Context& context, Console& console, const SourceOptions& option
     } else if (options.is_given()) {
       console.say("The import goes on with the password and the options with which it was begun.");
     }
-    return report_import(console, console.pass_on({}, unwritten));
+    return report_start(console, console.pass_on({}, unwritten));
   }
   if (!options.is_given()) throw Failure{"no import is under way. To begin one, name the source with --from"};
   Operation operation = checked_import(context, console, options, context.is_dry_run());
   if (operation.state != operations::State::kRunning) return console.exit_code(operation);
   if (!force && !context.prompt().confirm("Begin the import?")) throw Aborted{};
-  return report_import(console, console.submit(std::move(operation)));
+  return report_start(console, console.submit(std::move(operation)));
 }
 
 std::string question_for(const Import& import, const Word& word) {

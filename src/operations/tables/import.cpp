@@ -441,9 +441,11 @@ bool give_import_new_task(const Word& word, Turn& turn) {
       finishes ? Task::kFinish : task_that_opens(word.what == What::kCut ? Side::kTarget : Side::kSource, turn);
   import.move_clients = word.move_clients.value_or(import.move_clients);
   import.has_way_back &= !word.without_way_back;
+  const bool asks_for_more =
+      !word.copy_anew.empty() || !without(word.without_standbys, import.without_standbys).empty();
+  if (task == import.task && task != Task::kFollow && !asks_for_more) return true;  // it goes on where it is
   import.without_standbys = word.without_standbys;
   import.copy_anew = word.copy_anew;
-  if (task == import.task && task != Task::kFollow) return true;  // it goes on where it is
   import.proof.clear();
   import.no_cut.clear();
   import.cuts_tried = 0;

@@ -14,8 +14,7 @@ using testing::HasSubstr;
 using testing::Not;
 
 TableToCopy table_of(std::uint64_t megabytes) {
-  return {
-      .name = "public.t", .columns = "a, b", .bytes = megabytes << 20U, .heap_bytes = megabytes << 20U, .file = "7"};
+  return {.name = "public.t", .columns = "a, b", .bytes = megabytes << 20U, .heap_bytes = megabytes << 20U};
 }
 
 TEST(CopyPlan, ASmallTableKeepsItsFileAndItsIndexes) {
@@ -41,7 +40,7 @@ TEST(CopyPlan, RemainsAreAlwaysRemoved) {
       table.has_remains = true;
       table.is_referenced = is_referenced;
       EXPECT_THAT(plan_copy(table, 4, 150000).preparation,
-                  testing::StartsWith(is_referenced ? "DELETE FROM ONLY public.t" : "TRUNCATE ONLY public.t"));
+                  HasSubstr(is_referenced ? "DELETE FROM ONLY public.t" : "TRUNCATE ONLY public.t"));
     }
   }
 }

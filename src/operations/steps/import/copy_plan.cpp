@@ -19,12 +19,11 @@ constexpr std::uint64_t kSmallestPart = 256U << 20U;
 constexpr std::string_view kSuspendIndexes = R"(
 UPDATE pg_index SET indisvalid = false, indisready = false WHERE indrelid = {}::regclass; )";
 
-// A rewrite of the table, as by VACUUM FULL, moves rows from one part into another. The cast then fails.
-constexpr std::string_view kReadPart = R"(
-LOCK ONLY {table} IN ACCESS SHARE MODE;
-SELECT format('%s was rewritten while it was copied', oid::regclass)::int
-FROM pg_class WHERE oid = {literal}::regclass AND pg_relation_filenode(oid) <> {file};
-COPY (SELECT {columns} FROM ONLY {table} WHERE ctid >= '({first},0)'{end}) TO STDOUT (FORMAT {format}))";
+// The table is published here too, so DELETE demands its key, even if that is suspended. It uses no index.
+constexpr std::string_view kDeleteRemains = R"(
+UPDATE pg_index SET indisvalid = true WHERE indrelid = {literal}::regclass AND NOT indisready;
+DELETE FROM ONLY {table};
+UPDATE pg_index SET indisvalid = false WHERE indrelid = {literal}::regclass AND NOT indisready; )";
 
 // Before version 14 each part would read the whole table.
 std::uint64_t parts_of(const TableToCopy& table, int jobs, int source_version) {
@@ -44,7 +43,8 @@ CopyPlan plan_copy(const TableToCopy& table, int jobs, int source_version) {
   if (truncates)
     plan.preparation = fmt::format("TRUNCATE ONLY {}; ", table.name);
   else if (table.has_remains)
-    plan.preparation = fmt::format("DELETE FROM ONLY {}; ", table.name);
+    plan.preparation =
+        fmt::format(kDeleteRemains, fmt::arg("table", table.name), fmt::arg("literal", sql_literal(table.name)));
   // COPY would compute an index's expressions as the superuser, and REINDEX does that as the owner.
   if (!is_small || table.has_computed_index) plan.preparation += fmt::format(kSuspendIndexes, sql_literal(table.name));
   plan.writing = fmt::format("COPY {} FROM STDIN (FORMAT {}, FREEZE {})", target, format, truncates && parts == 1);
@@ -53,10 +53,8 @@ CopyPlan plan_copy(const TableToCopy& table, int jobs, int source_version) {
   for (std::uint64_t part = 0; parts > 1 && part < parts; ++part) {
     // The last has no end, for the table may have grown.
     const std::string end = part + 1 == parts ? "" : fmt::format(" AND ctid < '({},0)'", (part + 1) * blocks);
-    plan.readings.push_back(fmt::format(kReadPart, fmt::arg("table", table.name),
-                                        fmt::arg("literal", sql_literal(table.name)), fmt::arg("file", table.file),
-                                        fmt::arg("columns", table.columns), fmt::arg("first", part * blocks),
-                                        fmt::arg("end", end), fmt::arg("format", format)));
+    plan.readings.push_back(fmt::format("COPY (SELECT {} FROM ONLY {} WHERE ctid >= '({},0)'{}) TO STDOUT (FORMAT {})",
+                                        table.columns, table.name, part * blocks, end, format));
   }
   return plan;
 }

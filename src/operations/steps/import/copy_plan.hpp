@@ -13,7 +13,6 @@ struct TableToCopy {
   // At the source.
   std::uint64_t bytes = 0, index_bytes = 0;
   std::uint64_t heap_bytes = 0, block_size = 8192;  // without TOAST
-  std::string file = {};                            // its relfilenode
   bool has_plain_types = false;                     // their binary form means the same in every cluster and version
   // In this cluster.
   bool is_referenced = false;  // by a foreign key, so it cannot be truncated

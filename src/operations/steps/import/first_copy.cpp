@@ -18,8 +18,11 @@ constexpr const char* kCopier = "Matriarch import copy";
 constexpr std::uint64_t kWorkOfTable = 100U << 10U, kWorkOfJob = 16U << 20U;
 constexpr std::size_t kAnalyzedInOneJob = 10;
 
-constexpr const char* kNoteOfCopies =
-    "CREATE TABLE IF NOT EXISTS matriarch_import.copied (name text PRIMARY KEY, as_of pg_lsn NOT NULL)";
+// A round copies what the one before it had to leave, just after a new snapshot.
+constexpr int kMostRounds = 5;
+
+constexpr const char* kIntegrityViolation = "23";  // a class of SQLSTATE
+constexpr const char* kForgetCopy = "DELETE FROM matriarch_import.copied WHERE name = ";
 
 // Those of an earlier attempt may be at work still, or hold a snapshot for a host that is lost.
 constexpr std::string_view kEndCopiers = R"(
@@ -29,8 +32,8 @@ WHERE application_name = '{}' AND usename = current_user AND datname = ANY ({}))
 // The largest come first. The binary form of other types may hold an OID, or depend on an extension's version.
 constexpr const char* kPublishedTables = R"(
 SELECT prrelid::regclass, columns, pg_table_size(prrelid), pg_indexes_size(prrelid), pg_relation_size(prrelid),
-  current_setting('block_size'), pg_relation_filenode(prrelid), has_plain_types
-FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid, LATERAL (
+  current_setting('block_size'), relfilenode, has_plain_types, relnatts
+FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid JOIN pg_class c ON c.oid = prrelid, LATERAL (
   SELECT string_agg(quote_ident(attname), ', ' ORDER BY attnum) AS columns,
     bool_and(CASE typcategory WHEN 'A' THEN typelem ELSE atttypid END = ANY ('{bool, int2, int4, int8, float4, float8,
       numeric, text, varchar, bpchar, bytea, date, time, timetz, timestamp, timestamptz, interval, uuid, json, jsonb,
@@ -74,10 +77,25 @@ constexpr const char* kCopiedWithSuspendedIndexes = R"(
 SELECT name FROM matriarch_import.copied
 WHERE to_regclass(name) IN (SELECT indrelid FROM pg_index WHERE NOT indisready))";
 
+// A snapshot shows no rows in a table that was truncated, altered or made anew since, and VACUUM FULL moves rows from
+// one part into another. So the file must be that of the plan, in the snapshot and now.
+constexpr std::string_view kLockInSnapshot = R"(
+BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT '{snapshot}';
+LOCK ONLY {table} IN ACCESS SHARE MODE;
+SELECT FROM pg_class WHERE oid = {literal}::regclass
+  AND relfilenode = {file} AND pg_relation_filenode(oid) = {file} AND relnatts = {attributes})";
+
+// If a TRUNCATE lies between the snapshots of two tables, it is applied only to the one with the earlier. PostgreSQL
+// refuses that if the other refers to it.
+constexpr const char* kCopiedAndReferenced = R"(
+SELECT name, file FROM matriarch_import.copied
+WHERE to_regclass(name) IN (SELECT confrelid FROM pg_constraint WHERE contype = 'f'))";
+
+// They remain only if a table has left the publication in the middle of its copy.
+constexpr const char* kAllSuspendedIndexes = "SELECT indexrelid::regclass FROM pg_index WHERE NOT indisready";
+
 // Statements are converted when they arrive. So names go as UTF-8, and the rows as they are stored.
-constexpr std::string_view kReadInSnapshot = R"(
-BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT '{}'; SET LOCAL client_encoding = SQL_ASCII;
-{}; COMMIT)";
+constexpr std::string_view kRead = "SET LOCAL client_encoding = SQL_ASCII; {}; COMMIT";
 constexpr std::string_view kWrite = "BEGIN; {}SET LOCAL client_encoding = SQL_ASCII; {}; {}COMMIT";
 // What completes a table must not outlast its parts in a crash.
 constexpr const char* kLasting = "SET LOCAL synchronous_commit = on; ";
@@ -141,6 +159,12 @@ class Snapshot {
   const std::string& name() const { return name_; }
   // It has the transactions whose commit begins before this.
   const std::string& position() const { return position_; }
+  bool has_file(const std::string& table, const std::string& file) {
+    return !holder_
+                .ask(fmt::format("SELECT FROM pg_class WHERE oid = to_regclass({}) AND relfilenode = {}",
+                                 sql_literal(table), file))
+                .empty();
+  }
 
  private:
   Session holder_;
@@ -162,15 +186,28 @@ class Copier {
 };
 
 struct TableInWork : TableToCopy {
+  std::string file = {}, attributes = {};  // its relfilenode and relnatts at the source
   CopyPlan plan = {};
   bool has_rows = false;  // and lacks only indexes
   std::atomic<std::size_t> jobs_left = 0;
+  std::atomic<bool> has_changed = false;  // at the source, so it is left to the next round
+
+  bool is_counted() const { return name != "matriarch_import.mark"; }
 };
 
 struct DatabaseInWork {
   Database& database;
   std::deque<TableInWork> tables = {};
   std::atomic<std::size_t> tables_left = 0;
+  Words outdated = {};  // tables of earlier rounds that the next one copies again
+
+  Words left_over() const {
+    Words names = outdated;
+    for (const TableInWork& table : tables) {
+      if (table.has_changed) names.push_back(table.name);
+    }
+    return names;
+  }
 };
 
 void survey(DatabaseInWork& work) {
@@ -200,15 +237,30 @@ void survey(DatabaseInWork& work) {
                                                               .index_bytes = std::stoull(row[3]),
                                                               .heap_bytes = std::stoull(row[4]),
                                                               .block_size = std::stoull(row[5]),
-                                                              .file = row[6],
                                                               .has_plain_types = row[7] == "t",
                                                               .is_referenced = facts_here[name][1] == "t",
                                                               .has_computed_index = facts_here[name][2] == "t",
                                                               .has_remains = facts_here[name][3] == "t"});
+    table.file = row[6];
+    table.attributes = row[8];
     table.has_rows = copied.contains(name);
     table.plan = plan_copy(table, database.sides.order.jobs, database.sides.order.source_version);
   }
   work.tables_left = work.tables.size();
+}
+
+// Rows that violate it can only be mended at the source, so the next try copies them again.
+void build_index(Session& here, const std::string& table, const std::string& index) {
+  try {
+    here.ask("REINDEX INDEX " + index, kLongestStep);
+  } catch (const QueryFailed& failure) {
+    if (!failure.sqlstate.starts_with(kIntegrityViolation)) throw;
+    here.ask(kForgetCopy + sql_literal(table));
+    throw QueryFailed(fmt::format("{}. The source has rows that this index should have kept out. Mend them there, "
+                                  "until REINDEX succeeds",
+                                  failure.what()),
+                      failure.sqlstate);
+  }
 }
 
 // A database's job brings those of its tables, a table's those of its parts, and the last part those of the indexes.
@@ -216,11 +268,12 @@ class FirstCopy {
  public:
   explicit FirstCopy(Sides& sides) : sides_(sides), copiers_(sides.jobs()) {}
 
-  void run() {
+  // Returns the tables that need another round.
+  Words run() {
     for (Database& database : sides_.databases) {
       if (!is_followed(database)) databases_.emplace_back(database);
     }
-    if (databases_.empty()) return;
+    if (databases_.empty()) return {};
     Database& first = databases_.front().database;
     first.closed().ask(first.claim());  // a member that was replaced must not end its successor's sessions
     end_copiers(sides_);
@@ -229,12 +282,15 @@ class FirstCopy {
     for (DatabaseInWork& work : databases_) {
       for (const TableInWork& table : work.tables) {
         bytes_ += (table.has_rows ? 0 : table.bytes) + table.index_bytes;
-        ++tables_;
+        tables_ += table.is_counted() ? 1U : 0U;
       }
       jobs.emplace_back([this, &work](std::size_t) { begin_database(work); });
     }
     pool_.put_first(std::move(jobs));
     pool_.run(copiers_.size(), [this] { tell(); }, [this] { end_copiers(sides_); });
+    Words left;
+    for (const DatabaseInWork& work : databases_) left.append_range(work.left_over());
+    return left;
   }
 
  private:
@@ -250,21 +306,27 @@ class FirstCopy {
                                   : ""));
   }
 
-  Shared take_snapshot(Database& database) {
+  Shared take_snapshot(DatabaseInWork& work) {
+    Database& database = work.database;
     const std::scoped_lock lock(one_snapshot_at_a_time_);
     looks_at_snapshot_ = 0;
     awaits_snapshot_ = true;
-    auto snapshot = std::make_shared<const Snapshot>(database);
+    auto snapshot = std::make_shared<Snapshot>(database);
     awaits_snapshot_ = false;
     // This waits for the source's synchronous standbys, so that no failover there takes back what we copy.
     database.open().ask(database.claim());
+    for (const Words& table : database.closed().ask(kCopiedAndReferenced)) {
+      if (snapshot->has_file(table[0], table[1])) continue;
+      database.closed().ask(database.claim() + kForgetCopy + sql_literal(table[0]));
+      work.outdated.push_back(table[0]);
+    }
     return snapshot;
   }
 
   void begin_database(DatabaseInWork& work) {
-    if (work.tables.empty()) return end_database(work.database);
+    if (work.tables.empty()) return end_database(work);
     const bool reads = !std::ranges::all_of(work.tables, &TableInWork::has_rows);
-    const Shared snapshot = reads ? take_snapshot(work.database) : nullptr;
+    const Shared snapshot = reads ? take_snapshot(work) : nullptr;
     // A thread that takes a job of another database logs in twice, so small tables go together.
     std::vector<WorkPool::Job> jobs;
     for (auto next = work.tables.begin(); next != work.tables.end();) {
@@ -293,8 +355,8 @@ class FirstCopy {
   }
 
   void begin_table(DatabaseInWork& work, TableInWork& table, const Shared& snapshot, Copier& copier) {
-    const std::string note = fmt::format("INSERT INTO matriarch_import.copied VALUES ({}, '{}'); ",
-                                         sql_literal(table.name), snapshot->position());
+    const std::string note = fmt::format("INSERT INTO matriarch_import.copied VALUES ({}, '{}', {}); ",
+                                         sql_literal(table.name), snapshot->position(), table.file);
     const CopyPlan& plan = table.plan;
     if (plan.readings.size() == 1) {
       pipe(work, table, *snapshot, plan.readings.front(), fmt::format(kWrite, plan.preparation, plan.writing, note),
@@ -311,7 +373,7 @@ class FirstCopy {
       jobs.push_back(job_for(work, table, [this, &work, &table, &reading, snapshot, note](Copier& own) {
         pipe(work, table, *snapshot, reading, fmt::format(kWrite, kLasting, table.plan.writing, ""), own);
         if (--table.jobs_left > 0) return;
-        own.at(Side::kTarget, work.database).ask(note);
+        if (!table.has_changed) own.at(Side::kTarget, work.database).ask(note);
         begin_indexes(work, table, own);
       }));
     }
@@ -319,7 +381,7 @@ class FirstCopy {
   }
 
   // Rows take more or less room on their way than in the table.
-  void pipe(const DatabaseInWork& work, const TableInWork& table, const Snapshot& snapshot, const std::string& reading,
+  void pipe(const DatabaseInWork& work, TableInWork& table, const Snapshot& snapshot, const std::string& reading,
             const std::string& writing, Copier& copier) {
     std::uint64_t left = table.bytes / table.plan.readings.size();
     const auto count = [&](std::uint64_t bytes) {
@@ -327,39 +389,52 @@ class FirstCopy {
       bytes_done_ += bytes;
       left -= bytes;
     };
-    copier.at(Side::kSource, work.database)
-        .pipe_to(copier.at(Side::kTarget, work.database), fmt::format(kReadInSnapshot, snapshot.name(), reading),
-                 writing, count, kLongestStep);
+    Session& source = copier.at(Side::kSource, work.database);
+    const std::string lock = fmt::format(kLockInSnapshot, fmt::arg("snapshot", snapshot.name()),
+                                         fmt::arg("table", table.name), fmt::arg("literal", sql_literal(table.name)),
+                                         fmt::arg("file", table.file), fmt::arg("attributes", table.attributes));
+    if (source.ask(lock, kLongestStep).empty()) {
+      source.ask("ROLLBACK");
+      table.has_changed = true;
+    } else {
+      source.pipe_to(copier.at(Side::kTarget, work.database), fmt::format(kRead, reading), writing, count,
+                     kLongestStep);
+    }
     count(left);
   }
 
   void begin_indexes(DatabaseInWork& work, TableInWork& table, Copier& copier) {
+    if (table.has_changed) return end_table(work, table);
     const Words indexes =
         copier.at(Side::kTarget, work.database).ask_column(fmt::format(kSuspendedIndexes, sql_literal(table.name)));
     if (indexes.empty()) {
       bytes_done_ += table.index_bytes;
-      return end_table(work);
+      return end_table(work, table);
     }
     table.jobs_left = indexes.size();
     std::vector<WorkPool::Job> jobs;
     jobs.reserve(indexes.size());
     for (const std::string& index : indexes) {
       jobs.push_back(job_for(work, table, [this, &work, &table, index, all = indexes.size()](Copier& own) {
-        own.at(Side::kTarget, work.database).ask("REINDEX INDEX " + index, kLongestStep);
+        build_index(own.at(Side::kTarget, work.database), table.name, index);
         bytes_done_ += table.index_bytes / all;
-        if (--table.jobs_left == 0) end_table(work);
+        if (--table.jobs_left == 0) end_table(work, table);
       }));
     }
     pool_.put_first(std::move(jobs));
   }
 
-  void end_table(DatabaseInWork& work) {
-    ++tables_done_;
-    if (--work.tables_left == 0) pool_.put_first({[&work](std::size_t) { end_database(work.database); }});
+  void end_table(DatabaseInWork& work, const TableInWork& table) {
+    tables_done_ += table.is_counted() ? 1U : 0U;
+    if (--work.tables_left == 0) pool_.put_first({[&work](std::size_t) { end_database(work); }});
   }
 
   // The session here is older than the copy. So while it lives, no crash has taken a commit of the copy back.
-  static void end_database(Database& database) {
+  static void end_database(const DatabaseInWork& work) {
+    if (!work.left_over().empty()) return;
+    Database& database = work.database;
+    for (const std::string& index : database.closed().ask_column(kAllSuspendedIndexes))
+      database.closed().ask("REINDEX INDEX " + index, kLongestStep);
     if (forget_copies_before_slot(database))
       throw Failed(
           fmt::format("the source has made the slot {} anew, so {} is copied again", database.slot, database.name));
@@ -382,7 +457,13 @@ class FirstCopy {
 void copy_rows(Sides& sides) {
   const system::Fd only_one = sides.node.lock("first-copy");
   sides.lend_password();
-  FirstCopy(sides).run();
+  Words left;
+  for (int round = 0; round < kMostRounds; ++round) {
+    left = FirstCopy(sides).run();
+    if (left.empty()) return;
+  }
+  throw Failed(
+      fmt::format("the source truncates or rewrites {} again and again, before it can be copied", some_of(left)));
 }
 
 void analyze_tables(Sides& sides) {

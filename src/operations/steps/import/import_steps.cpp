@@ -204,10 +204,6 @@ void prepare_opening(Database& database, Words& lines) {
       lines.push_back(fmt::format("-- {}: mend this first: {}", database.name, first_line(why)));
   };
   attempt([&] {
-    if (!database.closed().ask("SELECT FROM pg_index WHERE NOT indisready").empty())
-      throw Failed("the first copy has not ended, so rows and indexes are missing");
-  });
-  attempt([&] {
     tell_progress(database.name + ": setting the sequences");
     Words unknown;
     for (const Words& row : database.closed().ask("SELECT matriarch_import.advance_sequences()", kLongestStep))
@@ -217,6 +213,11 @@ void prepare_opening(Database& database, Words& lines) {
                                   database.name, joined(unknown, ", ")));
   });
   attempt([&] { fill_materialized_views(database); });
+}
+
+// analyze() is the first to set that.
+bool has_whole_copy(Database& database) {
+  return database.closed().ask_one("SELECT quiet_from IS NOT NULL FROM matriarch_import.state") == "t";
 }
 
 void end_subscriptions(Database& database) {
@@ -231,9 +232,15 @@ Remarks leave_sides(Sides& sides) {
   for (Database& database : sides.databases) {
     for (const Side side : kBothSides) {
       if (!is_reached(database, side) || !database.is_installed(side)) continue;
-      if (sides.order.without_source && sides.order.open == Side::kSource) prepare_opening(database, to_open.lines);
+      const bool is_all_we_have = sides.order.without_source && sides.order.open == Side::kSource;
+      const bool is_partial = is_all_we_have && !has_whole_copy(database);
+      if (is_partial)
+        to_open.lines.push_back(
+            fmt::format("-- {}: the first copy has not ended, so rows and indexes are missing", database.name));
+      else if (is_all_we_have)
+        prepare_opening(database, to_open.lines);
       for (const std::string& grant : database.at(side).ask_column("SELECT statement FROM matriarch_import.to_open"))
-        to_open.lines.push_back(grant + ";");
+        to_open.lines.push_back((is_partial ? "-- " : "") + grant + ";");
       leave(database, side);
     }
   }

@@ -50,6 +50,11 @@ FROM pg_rewrite rule JOIN pg_class c ON c.oid = ev_class JOIN owner ON owner.oid
 WHERE NOT rolbypassrls AND (guarded.relforcerowsecurity OR NOT pg_has_role(owner.oid, guarded.relowner, 'usage'))
   AND NOT (ev_type = '1' AND coalesce(c.reloptions::text, '') ~ 'security_invoker=(t|on|y|1)')
 UNION
+SELECT ev_class::regclass::text  -- or on one that its owner may not read; pg_depend does not list the catalogs
+FROM pg_rewrite JOIN pg_class c ON c.oid = ev_class JOIN owner ON owner.oid = c.relowner,
+  regexp_matches(ev_action::text, ':relid ([1-9]\d*)', 'g') used
+WHERE NOT has_any_column_privilege(owner.oid, used[1]::oid, 'select')
+UNION
 SELECT p.oid::regprocedure::text FROM pg_proc p JOIN owner ON owner.oid = proowner
 WHERE prosecdef AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_proc'::regclass AND objid = p.oid AND deptype = 'e')
 ORDER BY 1)";

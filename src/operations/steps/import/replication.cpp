@@ -44,6 +44,11 @@ constexpr std::string_view kFollowFromCopies = R"(
 UPDATE pg_subscription_rel SET srsubstate = 's', srsublsn = as_of FROM matriarch_import.copied
 WHERE srrelid = to_regclass(name) AND srsubid = (SELECT oid FROM pg_subscription WHERE subname = '{}'); )";
 
+constexpr std::string_view kNoteIfCopiedBefore = R"(
+INSERT INTO matriarch_import.to_copy_anew
+SELECT name FROM (SELECT srrelid::regclass::text FROM pg_subscription_rel UNION SELECT name FROM matriarch_import.copied) known (name)
+WHERE name = ANY ({}) ON CONFLICT DO NOTHING)";
+
 // Each holds a lock until the commit, and the server's table of locks is the applications' too.
 constexpr std::size_t kPublishedAtOnce = 50;
 
@@ -107,18 +112,14 @@ void publish_on(Database& database, Side side, const std::vector<Words>& tables)
                             fmt::join(some, ", ONLY ")));
 }
 
-// A table that was dropped and made anew has left the publication. The subscription still has it, and would copy
-// nothing.
+// A table that was dropped and made anew has left the publication. The closed side still has its old rows.
 void note_replaced_tables(Database& database, const std::vector<Words>& tables) {
   const std::set<std::string> published = published_tables(database.open());
   Words names;
   for (const Words& table : tables) {
     if (!published.contains(table[0])) names.push_back(table[0]);
   }
-  database.closed().ask(
-      fmt::format("{}INSERT INTO matriarch_import.to_copy_anew SELECT srrelid::regclass FROM pg_subscription_rel "
-                  "WHERE srrelid::regclass::text = ANY ({}) ON CONFLICT DO NOTHING",
-                  database.claim(), sql_array(names)));
+  database.closed().ask(database.claim() + kNoteOfCopies + fmt::format(kNoteIfCopiedBefore, sql_array(names)));
 }
 
 // It is disabled. The slot is not the subscription's to make or drop.

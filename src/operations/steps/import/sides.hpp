@@ -20,6 +20,9 @@ inline constexpr const char* kOfProvider = "^(rds_|rds(repl|proxy)?admin$|rdstop
 inline constexpr const char* kLockNotAvailable = "55P03";
 // For a lock behind which applications wait. Autovacuum gives way after deadlock_timeout, a second by default.
 inline constexpr model::Milliseconds kFirstPatience = 50ms, kLongestPatience = 1600ms;
+// The tables that the first copy has completed, each with the position of its snapshot and its file at the source.
+inline constexpr const char* kNoteOfCopies =
+    "CREATE TABLE IF NOT EXISTS matriarch_import.copied (name text PRIMARY KEY, as_of pg_lsn NOT NULL, file oid); ";
 inline constexpr std::array kBothSides{Side::kSource, Side::kTarget};
 
 std::string sql_name(const std::string& name);

@@ -12,6 +12,12 @@ SELECT application_name || coalesce(' at ' || host(client_addr), '') FROM pg_sta
 WHERE pid NOT IN (SELECT pid FROM pg_stat_activity WHERE datid IS NOT NULL)
   AND NOT ARRAY[application_name, host(client_addr)] && {without} AND {condition} ORDER BY 1)";
 
+// A standby's application_name is its cluster_name, unless it has chosen another.
+constexpr std::string_view kIsAwaited = R"(
+SELECT pg_is_in_recovery() AND current_setting('recovery_min_apply_delay') = '0'
+  AND NOT ARRAY[current_setting('cluster_name'), host(inet_server_addr()),
+    concat(host(inet_server_addr()), ':', inet_server_port())] && {})";
+
 Words standbys_that(const std::string& condition, const Sides& sides, Session& server) {
   return server.ask_column(fmt::format(kStandbysThat, fmt::arg("condition", condition),
                                        fmt::arg("without", sql_array(sides.order.without_standbys))));
@@ -42,12 +48,12 @@ std::string member_at(const Sides& sides, const Login& host) {
 }
 
 // A delayed standby gets the closing later, and its sessions are ended then.
-std::unique_ptr<Session> session_if_standby(const Login& host, const std::string& streaming_member) {
+std::unique_ptr<Session> session_if_standby(const Login& host, const std::string& streaming_member,
+                                            const Words& left_out) {
   std::unique_ptr<Session> session;
   const std::string failure = failure_of([&] {
     auto server = std::make_unique<Session>(host, streaming_member.empty() ? 1s : kToReplay);
-    if (server->ask_one("SELECT pg_is_in_recovery() AND current_setting('recovery_min_apply_delay') = '0'") == "t")
-      session = std::move(server);
+    if (server->ask_one(fmt::format(kIsAwaited, sql_array(left_out))) == "t") session = std::move(server);
   });
   // A host that is down has no sessions, but one that streams is not down.
   if (failure.empty() || streaming_member.empty()) return session;
@@ -70,7 +76,14 @@ std::string why_standbys_would_be_late(Sides& sides) {
   Database& first = sides.databases.front();
   // A delay holds back only commits, so the position is one after a commit.
   first.open().ask(first.claim());
-  return why_streaming_ones_are_late(sides, first.position_before_commit(), system::Wait(kToReplay, 0ms));
+  try {
+    Standbys(sides).await_replay(first.position_before_commit());
+    return {};
+  } catch (const QueryFailed&) {
+    throw;
+  } catch (const Failed& refusal) {
+    return refusal.what();
+  }
 }
 
 Standbys::Standbys(Sides& sides) : sides_(sides) {
@@ -78,7 +91,8 @@ Standbys::Standbys(Sides& sides) : sides_(sides) {
   for (Login host : sides.hosts(sides.order.open)) {
     const std::string member = member_at(sides, host);
     if (has(sides.order.without_standbys, member) || has(sides.order.without_standbys, host["host"])) continue;
-    logins_.push_back(std::async(std::launch::async, session_if_standby, host, has(streaming, member) ? member : ""));
+    logins_.push_back(std::async(std::launch::async, session_if_standby, host, has(streaming, member) ? member : "",
+                                 sides.order.without_standbys));
   }
 }
 
@@ -92,8 +106,10 @@ std::vector<std::unique_ptr<Session>> Standbys::await_replay(const std::string& 
     if (!standby) continue;
     for (system::Wait wait(system::kNoLimit, 2ms); wait.again() && standby->ask(look).empty();) {
       if (limit.is_over())
-        throw Failed(fmt::format("the standby at {} is behind, so its sessions cannot be ended for good",
-                                 standby->ask_one("SELECT concat(host(inet_server_addr()), ':', inet_server_port())")));
+        throw Failed(
+            fmt::format("the standby at {} is behind, so its sessions cannot be ended for good. Let it catch up, stop "
+                        "it, or name it so by --without-standby",
+                        standby->ask_one("SELECT concat(host(inet_server_addr()), ':', inet_server_port())")));
     }
     sessions.push_back(std::move(standby));
   }

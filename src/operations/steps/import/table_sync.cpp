@@ -54,6 +54,7 @@ std::int64_t failed_copies(Session& subscriber) {
 
 struct CopyProgress {
   std::uint64_t tables = 0, tables_left = 0, bytes = 0, bytes_done = 0;
+  Words names_left;
 };
 
 // `sizes` has each table that was ever seen to be copied.
@@ -61,6 +62,7 @@ void add_progress(Database& database, std::map<std::string, std::uint64_t>& size
   std::map<std::string, std::uint64_t> copied;
   for (const Words& table : database.closed().ask(fmt::format(kTablesInSync, sql_literal(database.slot)))) {
     copied[table[0]] = std::stoull(table[1]);
+    progress.names_left.push_back(database.name + "." + table[0]);
     if (sizes.contains(table[0])) continue;
     sizes[table[0]] = std::stoull(database.open().ask_one(
         fmt::format("SELECT coalesce(pg_table_size(to_regclass({})), 0)", sql_literal(table[0]))));
@@ -151,7 +153,9 @@ void await_table_sync(Sides& sides) {
       fails = fails || std::ssize(workers[copy[0]]) > kMostFailures;
     }
     if (fails)
-      throw Failed(fmt::format("the copy of a table fails again and again. PostgreSQL's log on {} says why", closed));
+      throw Failed(
+          fmt::format("the copy of a table fails again and again. PostgreSQL's log on {} says why. These are left: {}",
+                      closed, some_of(progress.names_left)));
     if (has_advanced || !copies.empty()) idle.renew();
     if (idle.is_over())
       throw Failed(fmt::format("no table has been copied for {} minutes. PostgreSQL's log on {} says why",
