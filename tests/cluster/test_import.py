@@ -247,6 +247,9 @@ def test_a_hosted_source_loses_no_rows_by_a_table_that_is_copied_anew(build):
         start(source, target)
         target.ask("ALTER ROLE app PASSWORD 'app'; ALTER ROLE mover PASSWORD 'another'")
         target.do("import", "cut", "--force")
+        assert "Only a superuser could empty public.kinds" in target.refuses("import", "back", "--force", "--copy-anew", "shop.public.kinds")
+        target.ask("INSERT INTO kinds VALUES (2)")
+        system.wait_until(lambda: source.ask("SELECT count(*) FROM kinds") == [(2,)], 30, "the source still follows")
         target.ask(kinds, user="app")
         system.wait_until(lambda: "without the new tables (1)" in target.ctl("status").stdout, 30, "status says so")
 

@@ -187,6 +187,52 @@ def test_a_copy_goes_on_with_a_table_that_others_refer_to(build, meanwhile):
         assert target.ask(UNUSABLE_INDEXES) == []
 
 
+def test_tables_that_are_truncated_all_the_time_are_copied(build):
+    """Each snapshot waits for a transaction, in which they get a new file."""
+    def refill():
+        with contextlib.closing(connect(source.port, user="app")) as session:
+            while not ends.wait(0.05):
+                session.cursor().execute("TRUNCATE staging; INSERT INTO staging VALUES (1); SELECT pg_sleep(0.3)")
+
+    with sides(build) as (source, target):
+        source.ask("CREATE TABLE staging (id int PRIMARY KEY)", user="app")
+        ends = threading.Event()
+        (application := threading.Thread(target=refill, daemon=True)).start()
+        try:
+            start(source, target)
+        finally:
+            ends.set()
+            application.join()
+        target.do("import", "cut", "--force")
+        assert target.ask("TABLE staging") == [(1,)]
+
+
+def test_a_truncate_between_our_copy_of_a_parent_and_the_subscriptions_of_its_child(build):
+    with sides(build, version=17) as (source, target):
+        source.ask(GATED.format(port=source.port) + ";" + FAMILY.format(rows=10), user="app")
+        target.do("edit-config", "--force", "-p", "max_sync_workers_per_subscription=0")
+        command = target.until_step(4, "import", "start", *target.naming(source), "--force")
+        system.wait_until(lambda: target.ask("SELECT 1 FROM pg_subscription"), 60, "our copy has ended")
+        source.ask("TRUNCATE parent, late; INSERT INTO parent VALUES (1); INSERT INTO late VALUES (1, '', 1)")
+        target.do("edit-config", "--force", "-p", "max_sync_workers_per_subscription=2")
+        assert command.wait(90) == 0
+        target.do("import", "cut", "--force")
+        assert target.ask("SELECT id, n FROM parent, late") == [(1, 1)]
+
+
+def test_a_table_that_is_being_copied_anew_is_named_for_a_lost_source(build):
+    with sides(build) as (source, target):
+        start(source, target)
+        target.do("edit-config", "--force", "-p", "max_sync_workers_per_subscription=0")
+        system.wait_until(lambda: target.ask("SHOW max_sync_workers_per_subscription") == [("0",)], 10, "the setting")
+        command = target.until_step(1, "import", "cut", "--force", "--copy-anew", "shop.public.notes")
+        assert any("1 of 1 tables are left" in line for line in command.stdout)
+        source.crash()
+        said = target.do("import", "back", "--without-source", "--force")
+        assert "their rows are missing: public.notes" in said and not [line for line in said.splitlines() if line.strip().startswith("GRANT")]
+        command.communicate(timeout=30)
+
+
 def test_rows_that_a_corrupt_index_has_let_in_are_mended_at_the_source(build):
     with sides(build) as (source, target):
         ready = "UPDATE pg_index SET indisready = {} WHERE indexrelid = 'names_name_key'::regclass"

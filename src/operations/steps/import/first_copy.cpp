@@ -18,8 +18,8 @@ constexpr const char* kCopier = "Matriarch import copy";
 constexpr std::uint64_t kWorkOfTable = 100U << 10U, kWorkOfJob = 16U << 20U;
 constexpr std::size_t kAnalyzedInOneJob = 10;
 
-// A round copies what the one before it had to leave, just after a new snapshot.
-constexpr int kMostRounds = 5;
+// A round copies what the one before it had to leave. What the last one leaves, the subscription copies.
+constexpr int kMostRounds = 3;
 
 constexpr const char* kIntegrityViolation = "23";  // a class of SQLSTATE
 constexpr const char* kForgetCopy = "DELETE FROM matriarch_import.copied WHERE name = ";
@@ -91,7 +91,7 @@ constexpr const char* kCopiedAndReferenced = R"(
 SELECT name, file FROM matriarch_import.copied
 WHERE to_regclass(name) IN (SELECT confrelid FROM pg_constraint WHERE contype = 'f'))";
 
-// They remain only if a table has left the publication in the middle of its copy.
+// Of a table whose copy in parts was not completed.
 constexpr const char* kAllSuspendedIndexes = "SELECT indexrelid::regclass FROM pg_index WHERE NOT indisready";
 
 // Statements are converted when they arrive. So names go as UTF-8, and the rows as they are stored.
@@ -266,14 +266,14 @@ void build_index(Session& here, const std::string& table, const std::string& ind
 // A database's job brings those of its tables, a table's those of its parts, and the last part those of the indexes.
 class FirstCopy {
  public:
-  explicit FirstCopy(Sides& sides) : sides_(sides), copiers_(sides.jobs()) {}
+  FirstCopy(Sides& sides, bool is_last_round) : sides_(sides), is_last_round_(is_last_round), copiers_(sides.jobs()) {}
 
-  // Returns the tables that need another round.
-  Words run() {
+  // Returns whether all databases follow now.
+  bool run() {
     for (Database& database : sides_.databases) {
       if (!is_followed(database)) databases_.emplace_back(database);
     }
-    if (databases_.empty()) return {};
+    if (databases_.empty()) return true;
     Database& first = databases_.front().database;
     first.closed().ask(first.claim());  // a member that was replaced must not end its successor's sessions
     end_copiers(sides_);
@@ -288,9 +288,7 @@ class FirstCopy {
     }
     pool_.put_first(std::move(jobs));
     pool_.run(copiers_.size(), [this] { tell(); }, [this] { end_copiers(sides_); });
-    Words left;
-    for (const DatabaseInWork& work : databases_) left.append_range(work.left_over());
-    return left;
+    return is_last_round_ || std::ranges::all_of(databases_, &Words::empty, &DatabaseInWork::left_over);
   }
 
  private:
@@ -426,15 +424,16 @@ class FirstCopy {
 
   void end_table(DatabaseInWork& work, const TableInWork& table) {
     tables_done_ += table.is_counted() ? 1U : 0U;
-    if (--work.tables_left == 0) pool_.put_first({[&work](std::size_t) { end_database(work); }});
+    if (--work.tables_left == 0) pool_.put_first({[this, &work](std::size_t) { end_database(work); }});
   }
 
   // The session here is older than the copy. So while it lives, no crash has taken a commit of the copy back.
-  static void end_database(const DatabaseInWork& work) {
-    if (!work.left_over().empty()) return;
+  void end_database(const DatabaseInWork& work) const {
+    if (!work.left_over().empty() && !is_last_round_) return;
     Database& database = work.database;
     for (const std::string& index : database.closed().ask_column(kAllSuspendedIndexes))
       database.closed().ask("REINDEX INDEX " + index, kLongestStep);
+    for (const std::string& table : work.left_over()) database.closed().ask("DELETE FROM ONLY " + table, kLongestStep);
     if (forget_copies_before_slot(database))
       throw Failed(
           fmt::format("the source has made the slot {} anew, so {} is copied again", database.slot, database.name));
@@ -442,6 +441,7 @@ class FirstCopy {
   }
 
   Sides& sides_;
+  bool is_last_round_;
   std::deque<DatabaseInWork> databases_;
   std::vector<Copier> copiers_;
   WorkPool pool_;
@@ -457,13 +457,7 @@ class FirstCopy {
 void copy_rows(Sides& sides) {
   const system::Fd only_one = sides.node.lock("first-copy");
   sides.lend_password();
-  Words left;
-  for (int round = 0; round < kMostRounds; ++round) {
-    left = FirstCopy(sides).run();
-    if (left.empty()) return;
-  }
-  throw Failed(
-      fmt::format("the source truncates or rewrites {} again and again, before it can be copied", some_of(left)));
+  for (int round = 1; !FirstCopy(sides, round == kMostRounds).run();) ++round;
 }
 
 void analyze_tables(Sides& sides) {

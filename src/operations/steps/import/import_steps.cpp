@@ -51,7 +51,7 @@ Remarks publish_source(Sides& sides) {
 
 void copy_and_subscribe(Sides& sides) {
   copy_rows(sides);
-  await_table_sync(sides);
+  await_table_sync(sides, Copy::kFirst);
 }
 
 void subscribe_to_new_tables(Sides& sides) {
@@ -119,14 +119,10 @@ Comparison compare_sides(Sides& sides) {
   if (Words differences = differences_without_rows(sides); !differences.empty())
     return {std::move(differences), {}, {}};
   if (stamp_of_definitions(sides) != before) throw Failed("definitions have changed while they were compared");
-  if (const Words unknown = note_tables_to_copy_anew(sides); !unknown.empty())
-    return {
-        {"--copy-anew wants DATABASE.SCHEMA.TABLE, as the comparison prints it. There is no " + joined(unknown, ", ")},
-        {},
-        {}};
+  if (const std::string why = note_tables_to_copy_anew(sides); !why.empty()) return {{why}, {}, {}};
   subscribe_to_new_tables(sides);
   const std::string stamp = stamp_of_definitions(sides);
-  await_table_sync(sides);
+  await_table_sync(sides, Copy::kLater);
   ComparedRows compared;
   for (Database& database : sides.databases) {
     const std::string position = database.closed().ask_one("SELECT pg_current_wal_insert_lsn()");
@@ -215,12 +211,21 @@ void prepare_opening(Database& database, Words& lines) {
   attempt([&] { fill_materialized_views(database); });
 }
 
-// analyze() is the first to set that.
-bool has_whole_copy(Database& database) {
-  return database.closed().ask_one("SELECT quiet_from IS NOT NULL FROM matriarch_import.state") == "t";
+bool is_copy_all_that_is_left(const Sides& sides) {
+  return sides.order.without_source && sides.order.open == Side::kSource;
+}
+
+// Empty if nothing is known to be missing. analyze() is the first to set quiet_from.
+std::string why_copy_is_partial(Database& database) {
+  if (database.closed().ask_one("SELECT quiet_from IS NULL FROM matriarch_import.state") == "t")
+    return "the first copy has not ended, so rows and indexes are missing";
+  const Words tables = unfinished_tables(database);
+  return tables.empty() ? "" : "these tables were being copied, so their rows are missing: " + joined(tables, ", ");
 }
 
 void end_subscriptions(Database& database) {
+  if (is_copy_all_that_is_left(database.sides) && is_reached(database, Side::kTarget) && is_followed(database))
+    note_unfinished_tables(database);
   for (const Side side : {Side::kTarget, Side::kSource}) {
     if (is_reached(database, side)) unsubscribe(database, side);
   }
@@ -232,15 +237,11 @@ Remarks leave_sides(Sides& sides) {
   for (Database& database : sides.databases) {
     for (const Side side : kBothSides) {
       if (!is_reached(database, side) || !database.is_installed(side)) continue;
-      const bool is_all_we_have = sides.order.without_source && sides.order.open == Side::kSource;
-      const bool is_partial = is_all_we_have && !has_whole_copy(database);
-      if (is_partial)
-        to_open.lines.push_back(
-            fmt::format("-- {}: the first copy has not ended, so rows and indexes are missing", database.name));
-      else if (is_all_we_have)
-        prepare_opening(database, to_open.lines);
+      const std::string lack = is_copy_all_that_is_left(sides) ? why_copy_is_partial(database) : "";
+      if (!lack.empty()) to_open.lines.push_back(fmt::format("-- {}: {}", database.name, lack));
+      if (is_copy_all_that_is_left(sides)) prepare_opening(database, to_open.lines);
       for (const std::string& grant : database.at(side).ask_column("SELECT statement FROM matriarch_import.to_open"))
-        to_open.lines.push_back((is_partial ? "-- " : "") + grant + ";");
+        to_open.lines.push_back((lack.empty() ? "" : "-- ") + grant + ";");
       leave(database, side);
     }
   }

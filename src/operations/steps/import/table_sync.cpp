@@ -33,6 +33,19 @@ constexpr std::string_view kTablesInSync = R"(
 SELECT srrelid::regclass, pg_table_size(srrelid) FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid
 WHERE srsubstate NOT IN ('r', 's') AND subname = {})";
 
+// Those of first_copy to which a table refers that the subscription copies, in a later snapshot.
+constexpr const char* kAheadOfReferrers = R"(
+SELECT name, file FROM matriarch_import.copied WHERE to_regclass(name) IN (
+  SELECT confrelid FROM pg_constraint JOIN pg_subscription_rel ON srrelid = conrelid
+  WHERE contype = 'f' AND conrelid::regclass::text NOT IN (SELECT name FROM matriarch_import.copied)))";
+
+constexpr std::string_view kIsReferredTo = R"(
+SELECT FROM pg_constraint WHERE contype = 'f' AND confrelid = {}::regclass AND conrelid <> confrelid)";
+
+constexpr const char* kNoteTablesInSync = R"(
+INSERT INTO matriarch_import.to_copy_anew
+SELECT srrelid::regclass FROM pg_subscription_rel WHERE srsubstate NOT IN ('r', 's') ON CONFLICT DO NOTHING)";
+
 // TRUNCATE is refused for a table that a foreign key refers to. DELETE would cascade, unless we are a superuser.
 constexpr std::string_view kEmptyNotedTables = R"(
 DO $$ DECLARE one regclass; BEGIN
@@ -97,9 +110,21 @@ void note_stuck_tables(Database& database) {
   for (const Words& table : tables) note_to_copy_anew(database, table[0]);
 }
 
+// A TRUNCATE between the two snapshots would be applied to such a table alone, which PostgreSQL refuses for ever.
+void note_truncated_tables(Database& database) {
+  for (const Words& table : database.closed().ask(kAheadOfReferrers)) {
+    const std::string name = sql_literal(table[0]);
+    if (database.open().ask_one(fmt::format("SELECT pg_relation_filenode(to_regclass({})) <> {}", name, table[1])) !=
+        "t")
+      continue;
+    note_to_copy_anew(database, table[0]);
+    database.closed().ask(database.claim() + "DELETE FROM matriarch_import.copied WHERE name = " + name);
+  }
+}
+
 // They leave the subscription, are emptied, and join it again. The note outlasts a failover in between.
 void copy_noted_tables_anew(Database& database) {
-  const Words names = database.closed().ask_column("SELECT name FROM matriarch_import.to_copy_anew");
+  const Words names = unfinished_tables(database);
   if (names.empty()) return;
   tell_progress(fmt::format("{}: copying {} anew", database.name, some_of(names)));
   set_subscribed(database, names, false);
@@ -110,7 +135,7 @@ void copy_noted_tables_anew(Database& database) {
 
 }  // namespace
 
-Words note_tables_to_copy_anew(Sides& sides) {
+std::string note_tables_to_copy_anew(Sides& sides) {
   Words unknown = sides.order.copy_anew;
   std::vector<std::pair<Database*, std::string>> found;
   for (Database& database : sides.databases) {
@@ -120,12 +145,28 @@ Words note_tables_to_copy_anew(Sides& sides) {
       if (std::erase(unknown, database.name + "." + table) > 0) found.emplace_back(&database, table);
     }
   }
-  if (!unknown.empty()) return unknown;
+  if (!unknown.empty())
+    return "--copy-anew wants DATABASE.SCHEMA.TABLE, as the comparison prints it. There is no " + joined(unknown, ", ");
+  for (const auto& [database, table] : found) {
+    if (!sides.is_superuser(other(sides.order.open)) &&
+        !database->closed().ask(fmt::format(kIsReferredTo, sql_literal(table))).empty())
+      return fmt::format(
+          "Only a superuser could empty {}. Drop the foreign keys that refer to it, on both sides until after the cut",
+          table);
+  }
   for (const auto& [database, table] : found) note_to_copy_anew(*database, table);
   return {};
 }
 
-void await_table_sync(Sides& sides) {
+void note_unfinished_tables(Database& database) {
+  database.closed().ask(database.claim() + kNoteTablesInSync);
+}
+
+Words unfinished_tables(Database& database) {
+  return database.closed().ask_column("SELECT name FROM matriarch_import.to_copy_anew ORDER BY 1");
+}
+
+void await_table_sync(Sides& sides, Copy which) {
   sides.lend_password();
   Session& subscriber = sides.databases.front().closed();
   std::map<std::string, std::map<std::string, std::uint64_t>> sizes;
@@ -139,6 +180,7 @@ void await_table_sync(Sides& sides) {
     for (Database& database : sides.databases) {
       database.require_slot();
       note_stuck_tables(database);
+      if (which == Copy::kFirst) note_truncated_tables(database);
       copy_noted_tables_anew(database);
       add_progress(database, sizes[database.name], progress);
     }
