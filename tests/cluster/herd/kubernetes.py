@@ -104,8 +104,8 @@ class KubeApiserver:
         return answer
 
     def grant_rights(self, file, use_endpoints):
-        """What packaging/kubernetes gives to the Pods of a cluster, and nothing else. Its comments say what `use_endpoints` changes."""
-        text = (PROJECT / "packaging/kubernetes" / file).read_text()
+        """What that file gives to the Pods of a cluster, and nothing else. Its comments say what `use_endpoints` changes."""
+        text = (PROJECT / file).read_text()
         if use_endpoints:
             text = re.sub(r"# (?=- |  )", "", text).replace("[configmaps]", "[endpoints]")
         for one in yaml.safe_load_all(text):
@@ -160,7 +160,7 @@ class KubernetesHerd(Herd):
         self.kubernetes, self.use_endpoints = KubeApiserver(self, etcd_servers), use_endpoints
         os.environ["KUBECONFIG"] = str(self.kubernetes.kubeconfig)  # what a node outside of a Pod finds its way by
 
-    rights = "store-rbac.yaml"
+    rights = "packaging/kubernetes/store-rbac.yaml"
 
     def store_section(self, node):
         endpoints = {"use_endpoints": True, "ports": [{"name": "postgresql", "port": node.postgres_port}]} if self.use_endpoints else {}
@@ -204,7 +204,7 @@ class KubernetesHerd(Herd):
 
 class PodsHerd(KubernetesHerd):
     """A herd in Pods that has its embedded store, and only tells Kubernetes who leads."""
-    rights = "base/rbac.yaml"
+    rights = "tests/kubernetes/released-manifests/rbac.yaml"
 
     def store_section(self, node):
         return Herd.store_section(self, node) | {"matriarch": super().store_section(node)}

@@ -90,7 +90,7 @@ class Pod(Node):
 
 class StatefulSet(KubernetesHerd):
     """`pods` are the five that it can have, `nodes` those that it has. `settings` is their file, with `use_endpoints`."""
-    rights = "base/rbac.yaml"
+    rights = "tests/kubernetes/released-manifests/rbac.yaml"
 
     def __init__(self, build, dynamic=None):
         super().__init__(build, size=0, scope="main", networked=True, use_endpoints=True)
