@@ -88,12 +88,12 @@ def rows_without_key(source):
         writer.join()
 
 
-@pytest.mark.skipif(not disk.is_possible(), reason="needs loop devices")
-@pytest.mark.parametrize("lost", ["target", "source"])
+@pytest.mark.parametrize("lost", ["target", pytest.param("source", marks=pytest.mark.skipif(not disk.is_possible(), reason="needs loop devices"))])
 def test_after_a_power_cut_the_finished_tables_stay_and_no_change_comes_twice(build, lost):
     with Target(build, 3) as target:
         disk.run("truncate", "-s", "1G", image := target.work / "image")
-        with disk.file_system(image, target.work / "disk") as place, contextlib.ExitStack() as afterwards:
+        own_disk = disk.file_system(image, target.work / "disk") if lost == "source" else contextlib.nullcontext(target.work)
+        with own_disk as place, contextlib.ExitStack() as afterwards:
             source = Source(target, place=place)
             afterwards.callback(source.crash)
             source.ask("CREATE ROLE gate")
@@ -273,6 +273,7 @@ def test_one_table_is_copied_anew(build):
         start(source, target)
         target.ask("""DELETE FROM "Große Lager"."it's"; INSERT INTO notes VALUES ('stray')""")
         assert "add --copy-anew shop.public.notes" in target.refuses("import", "cut", "--force")
+        assert "drops the whole copy" in target.refuses("import", "back", "--force", "--copy-anew", "shop.public.notes")
         assert "There is no notes" in target.refuses("import", "cut", "--force", "--copy-anew", "notes")
         target.do("import", "cut", "--force", "--copy-anew", "shop.public.notes", "--copy-anew", '''shop."Große Lager"."it's"''')
         assert target.ask("""SELECT text FROM notes UNION ALL SELECT t FROM "Große Lager"."it's" """) == [("twice",), ("twice",), ("ä",)]

@@ -48,6 +48,14 @@ def test_a_standby_in_the_list_of_hosts_can_be_left_out_by_its_name(build):
         target.do("import", "cut", "--force", "--without-standby", "paused")
 
 
+def test_a_standby_that_is_away_is_known_by_its_slot(build):
+    with sides(build) as (source, target):
+        source.ask("SELECT pg_create_physical_replication_slot('away', true)")
+        start(source, target)
+        assert "if they were promoted: away" in target.refuses("import", "cut", "--force") and is_open(source.port)
+        target.do("import", "cut", "--force", "--without-standby", "away")
+
+
 def test_a_write_after_the_mark_calls_the_cut_off(build):
     with sides(build) as (source, target):
         source.add_standby(target, "slow", "-c recovery_min_apply_delay=1s")  # so that the cut lasts

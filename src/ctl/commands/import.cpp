@@ -116,7 +116,7 @@ int start_import(Context& context, Console& console, const SourceOptions& option
       if (!options.is_given())
         throw Failure{"this cluster does not have the source's password yet: repeat the whole command"};
       unwritten.secret = secret_of_source(context, options);
-    } else if (options.is_given()) {
+    } else if (options.is_given() || options.import.jobs != Import().jobs) {
       console.say("The import goes on with the password and the options with which it was begun.");
     }
     return report_start(console, console.pass_on({}, unwritten));
@@ -169,7 +169,7 @@ void declare_cut(Arguments& arguments, Word& word) {
               "DATABASE.SCHEMA.TABLE")
       .option("--without-standby", word.without_standbys,
               "Do not wait until this standby of the open side has replayed the closing, as for a delayed one. By "
-              "its application_name or address; may be repeated",
+              "its application_name, address or slot; may be repeated",
               "NAME");
   arguments.option(
       "--move-clients", word.move_clients,

@@ -429,6 +429,8 @@ bool give_import_new_task(const Word& word, Turn& turn) {
   if (word.what == What::kStop) return false;
   if (word.without_source && word.what == What::kRollback && import.was_cut)
     throw Failed("there is no way back without the source");
+  if (word.what == What::kRollback && !import.was_cut && !word.copy_anew.empty())
+    throw Failed("before the first cut, `import back` drops the whole copy. Give --copy-anew to `import cut`");
   import.without_source |= word.without_source;
   if (word.what == What::kRollback && !import.was_cut) {
     if (!turn.operation.goes_back()) turn.end_steps();

@@ -18,6 +18,10 @@ SELECT pg_is_in_recovery() AND current_setting('recovery_min_apply_delay') = '0'
   AND NOT ARRAY[current_setting('cluster_name'), host(inet_server_addr()),
     concat(host(inet_server_addr()), ':', inet_server_port())] && {})";
 
+constexpr std::string_view kSlotsOfAbsentOnes = R"(
+SELECT slot_name FROM pg_replication_slots
+WHERE slot_type = 'physical' AND NOT active AND slot_name <> ALL ({}) ORDER BY 1)";
+
 Words standbys_that(const std::string& condition, const Sides& sides, Session& server) {
   return server.ask_column(fmt::format(kStandbysThat, fmt::arg("condition", condition),
                                        fmt::arg("without", sql_array(sides.order.without_standbys))));
@@ -74,6 +78,16 @@ std::string why_standbys_are_hidden(const Sides& sides, Session& server) {
 
 std::string why_standbys_would_be_late(Sides& sides) {
   Database& first = sides.databases.front();
+  // A synchronous cluster of ours promotes no member that was away.
+  if (sides.order.open == Side::kSource && !sides.order.is_cluster) {
+    const Words slots =
+        first.open().ask_column(fmt::format(kSlotsOfAbsentOnes, sql_array(sides.order.without_standbys)));
+    if (!slots.empty())
+      return fmt::format(
+          "the source has slots of standbys that are away, and would let applications in if they were promoted: {}. "
+          "Start them, drop the slots, or name the slots by --without-standby",
+          joined(slots, ", "));
+  }
   // A delay holds back only commits, so the position is one after a commit.
   first.open().ask(first.claim());
   try {
