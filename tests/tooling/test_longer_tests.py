@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 PROJECT = Path(__file__).resolve().parents[2]
-SUITES = sorted({file.parent for file in PROJECT.glob("tests/*/test_*.py")} - {PROJECT / "tests/tooling", PROJECT / "tests/manual"})
+SUITES = sorted(suite for suite in PROJECT.glob("tests/*") if any(suite.glob("**/test_*.py")) and suite.name not in ("tooling", "manual"))
 BENCHMARKS = sorted(file for file in PROJECT.glob("bench/*") if file.is_file() and not file.suffix)
 
 
@@ -44,7 +44,7 @@ def test_a_benchmark_has_what_it_imports(benchmark):
 def test_the_commands_that_tests_take_from_the_manual_are_there(monkeypatch):
     monkeypatch.syspath_prepend(PROJECT / "tests/site")
     readers = runpy.run_path(PROJECT / "tests/site/manual.py")
-    calls = [node for file in PROJECT.glob("tests/*/*.py") for node in ast.walk(ast.parse(file.read_text()))
+    calls = [node for file in PROJECT.glob("tests/**/*.py") for node in ast.walk(ast.parse(file.read_text()))
              if isinstance(node, ast.Call) and getattr(node.func, "id", "") in ("blocks", "commands_in") and all(isinstance(word, ast.Constant) for word in node.args)]
     assert len(calls) > 10
     for call in calls:

@@ -8,12 +8,12 @@ from troubles import DATA, NOT_AT_A_SITE, SERVICE, trouble
 NOT_AT_A_SITE.update({
     "store_takes_no_writes": "needs a store outside; tests/cluster",
     "store_etcd_api_2": "the same",
-    "two_clusters": "cannot be mended by a step; tests/cluster/test_store_commands.py",
-    **dict.fromkeys(("store_ended", "store_disk_nearly_full"), "needs a small disk; tests/cluster/test_silences.py"),
-    **dict.fromkeys(("primary_port_closed", "commits_wait", "diverged"), "needs a switch that drops packets; tests/cluster/test_silences.py"),
-    "large_packets_lost": "the same; tests/cluster/test_ailing_hosts.py",
+    "two_clusters": "cannot be mended by a step; tests/cluster/stores/test_store_commands.py",
+    **dict.fromkeys(("store_ended", "store_disk_nearly_full"), "needs a small disk; tests/cluster/failover/test_silences.py"),
+    **dict.fromkeys(("primary_port_closed", "commits_wait", "diverged"), "needs a switch that drops packets; tests/cluster/failover/test_silences.py"),
+    "large_packets_lost": "the same; tests/cluster/failover/test_ailing_hosts.py",
     "site_misspelt": "needs sites; tests/unit/ctl",
-    **dict.fromkeys(("site_missing", "sync_in_other_site", "site_loss"), "needs five hosts; tests/cluster/test_sites.py"),
+    **dict.fromkeys(("site_missing", "sync_in_other_site", "site_loss"), "needs five hosts; tests/cluster/failover/test_sites.py"),
 })
 
 

@@ -7,11 +7,11 @@ from . import NOT_AT_A_SITE, SERVICE, trouble
 
 NOT_AT_A_SITE.update(dict.fromkeys(("operation_unfinished", "archive_gap", "repository_trouble", "backup_overdue", "backup_unverified",
                                     "damaged_pages", "foreign_timeline"),
-                                   "this story's backups are its own; tests/cluster/test_backups.py"))
-NOT_AT_A_SITE["repository_full"] = "this story's backups are its own; tests/cluster/test_repository.py"
+                                   "this story's backups are its own; tests/cluster/backups/test_backups.py"))
+NOT_AT_A_SITE["repository_full"] = "this story's backups are its own; tests/cluster/backups/test_repository.py"
 NOT_AT_A_SITE["member_held"] = "it takes a restore that loses a host; tests/unit/ctl/judgement_test.cpp"
-NOT_AT_A_SITE["operation_failed"] = "tests/cluster/test_operations.py"
-NOT_AT_A_SITE.update(dict.fromkeys(("import_diverged", "import_shut", "import_stalled"), "tests/cluster/test_import.py"))
+NOT_AT_A_SITE["operation_failed"] = "tests/cluster/backups/test_operations.py"
+NOT_AT_A_SITE.update(dict.fromkeys(("import_diverged", "import_shut", "import_stalled"), "tests/cluster/imports/test_import.py"))
 
 LIBRARY = "/usr/lib/postgresql/15/lib/hstore.so"
 CONTROL_FILE = "/usr/share/postgresql/15/extension/hstore.control"

@@ -64,10 +64,10 @@ def library_is_gone(scene):
     scene.standby.type(f"mv /usr/lib/matriarch.away /usr/lib/matriarch && {restart}")
 
 
-NOT_AT_A_SITE["consumer_ahead"] = "the library keeps consumers from getting ahead: tests/cluster/test_protected_commits.py"
-NOT_AT_A_SITE["stranger_confirms"] = NOT_AT_A_SITE["subscription_unprotected"] = "the library closes that hole: tests/cluster/test_promises.py"
+NOT_AT_A_SITE["consumer_ahead"] = "the library keeps consumers from getting ahead: tests/cluster/replication/test_protected_commits.py"
+NOT_AT_A_SITE["stranger_confirms"] = NOT_AT_A_SITE["subscription_unprotected"] = "the library closes that hole: tests/cluster/monitoring/test_promises.py"
 
-NOT_AT_A_SITE["subscription_incomplete"] = "it needs a publisher: tests/cluster/test_promises.py"
+NOT_AT_A_SITE["subscription_incomplete"] = "it needs a publisher: tests/cluster/monitoring/test_promises.py"
 
 
 @trouble("subscription_stopped")

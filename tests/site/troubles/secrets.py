@@ -1,7 +1,7 @@
 """The secrets that all members have alike."""
 from troubles import NOT_AT_A_SITE, trouble
 
-NOT_AT_A_SITE["placeholder_secret"] = "`create` makes its own secrets: tests/cluster/test_placeholders.py"
+NOT_AT_A_SITE["placeholder_secret"] = "`create` makes its own secrets: tests/cluster/security/test_placeholders.py"
 NOT_AT_A_SITE["values_not_applied"] = "only Pods have values: tests/kubernetes/test_values.py"
 NOT_AT_A_SITE["renewal_unfinished"] = "the other troubles keep the first authority: test_rotate_secrets.py"
 

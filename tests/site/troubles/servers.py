@@ -9,11 +9,11 @@ NOT_AT_A_SITE.update({
     "mixed_versions": "the hosts have one version of PostgreSQL; tests/unit/ctl",
     "not_compared": "lasts only between a promotion and the first login there; tests/unit/ctl",
     "database_closed": "the primary hands over before `status` is asked; the campaign's `missing-locale`",
-    "cannot_fork": "the primary hands over before `status` is asked; tests/cluster/test_ailing_hosts.py",
-    "transaction_ids_old": "the age stays in the catalog: tests/cluster/test_unfit.py",
+    "cannot_fork": "the primary hands over before `status` is asked; tests/cluster/failover/test_ailing_hosts.py",
+    "transaction_ids_old": "the age stays in the catalog: tests/cluster/failover/test_unfit.py",
     "transaction_ids_used_up": "the same",
     "commit_fails": "it follows from a cause that has its own check",
-    "repeated_crashes": "it lasts ten minutes: tests/cluster/test_unfit.py",
+    "repeated_crashes": "it lasts ten minutes: tests/cluster/failover/test_unfit.py",
 })
 
 

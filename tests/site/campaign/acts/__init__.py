@@ -43,7 +43,7 @@ WITHOUT_ACT = {
     "site move": "It needs two sites: test_site_moves.py has the faults.",
     "site follow": "It needs two sites: test_second_site.py.",
     "site forget": "The same.",
-    "backup expire": "The stories go back to any moment since their first backup: tests/cluster/test_repository.py.",
+    "backup expire": "The stories go back to any moment since their first backup: tests/cluster/backups/test_repository.py.",
     "store add": "Only for a node with a file of its own whose peers are all gone; `join` does the same for those of a story.",
     "store force-new-cluster": "Another name of `store recover`.",
 }

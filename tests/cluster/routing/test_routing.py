@@ -1,6 +1,6 @@
 """Clients always find the primary: the files of `matriarch generate` with the real programs, around real faults.
 
-`pytest -s -m "" tests/cluster/test_routing.py` prints their times.
+`pytest -s -m "" tests/cluster/routing/test_routing.py` prints their times.
 """
 import json
 import os

@@ -6,7 +6,7 @@ import subprocess
 import psycopg2
 import pytest
 from herd import system
-from test_commit_library import execute, running  # noqa: F401
+from replication.test_commit_library import execute, running  # noqa: F401
 
 pytestmark = pytest.mark.smoke
 PREPARATION = """CREATE ROLE tenant; CREATE TABLE rows (n int);

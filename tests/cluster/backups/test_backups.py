@@ -10,7 +10,7 @@ import psycopg2
 import pytest
 from herd import system
 from herd.day_two import DayTwo
-from test_bad_days import needs_mount, small_disk
+from configuration.test_bad_days import needs_mount, small_disk
 
 
 @pytest.fixture(scope="module")

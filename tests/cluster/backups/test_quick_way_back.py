@@ -8,7 +8,7 @@ import pytest
 from herd import system
 from herd.day_two import DayTwo, fetched
 from test_backups import causes
-from test_major_upgrade_evidence import alone, programs_with, upgrade
+from upgrades.test_major_upgrade_evidence import alone, programs_with, upgrade
 
 
 @pytest.fixture(scope="module")

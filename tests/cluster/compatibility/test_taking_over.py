@@ -140,7 +140,7 @@ def test_the_second_program_on_a_node_refuses(herd, second):
 
 
 def test_every_step_of_the_guide_is_tried():
-    tests = "".join((Path(__file__).parent / name).read_text() for name in ("test_moving.py", "../site/test_out_of_etcd.py", "test_taking_over.py"))
+    tests = "".join((Path(__file__).parent / name).read_text() for name in ("test_moving.py", "../../site/test_out_of_etcd.py", "test_taking_over.py"))
     tried = set(re.findall(r'"([A-Z]\d+)"', tests))
     assert set(steps()) <= tried, "steps without a test"
     assert all(steps().values()), "a step without a command"

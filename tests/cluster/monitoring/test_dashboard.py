@@ -15,7 +15,7 @@ from herd.importing import Source, Target
 
 pytestmark = [pytest.mark.long, pytest.mark.browser]
 
-PROJECT = Path(__file__).resolve().parents[2]
+PROJECT = Path(__file__).resolve().parents[3]
 PICTURES, AXE = PROJECT / "build/dashboard", PROJECT / "build/axe/node_modules/axe-core/axe.min.js"
 MARKUP = "<img src=x onerror=document.title='taken'>"
 
