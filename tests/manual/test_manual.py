@@ -14,11 +14,6 @@ def prose(page):
     return re.sub(r"^ *```.*?^ *```", "", page.read_text(), flags=re.M | re.S)
 
 
-def is_forwarding(page):
-    """At the path that a page had in an earlier release."""
-    return page.read_text().startswith("This page is part of the reference")
-
-
 def anchor(heading):
     """As GitHub makes it."""
     return re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
@@ -77,16 +72,11 @@ def test_advice_names_pages_where_the_package_puts_them():
 def test_no_link_leaves_what_is_installed():
     pictures = list((PROJECT / "docs").glob("*.png"))
     links = [(page.name, (page.parent / path).resolve()) for page in MANUAL for path in re.findall(r"\]\((?!\w+:)([^)#]+)", prose(page))]
-    assert [(name, target) for name, target in links if target not in pictures and (target not in MANUAL or is_forwarding(target) and target.name != name)] == []
-
-
-def test_the_pages_of_the_last_release_still_lead_somewhere():
-    released = Path(__file__).with_name("released_pages.txt").read_text().split()
-    assert released and [name for name in released if not (PROJECT / name).exists()] == []
+    assert [(name, target) for name, target in links if target not in pictures and target not in MANUAL] == []
 
 
 def test_the_contents_lead_to_every_page():
-    pages = [page for page in MANUAL if page.name != "index.md" and not is_forwarding(page)]
+    pages = [page for page in MANUAL if page.name != "index.md"]
     assert [page.name for page in pages if f"({page.name})" not in prose(page.with_name("index.md"))] == []
 
 

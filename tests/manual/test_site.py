@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 import pytest
-from test_manual import MANUAL, PROJECT, is_forwarding, prose
+from test_manual import MANUAL, PROJECT, prose
 
 
 @pytest.fixture(scope="module")
@@ -21,7 +21,7 @@ def built(site, page):
 
 def test_the_menu_has_every_page():
     menu = set(re.findall(r"[\w/-]+\.md", (PROJECT / "mkdocs.yml").read_text()))
-    assert menu == {str(page.relative_to(PROJECT / "docs")) for page in MANUAL if not is_forwarding(page)}
+    assert menu == {str(page.relative_to(PROJECT / "docs")) for page in MANUAL}
 
 
 def test_search_finds_a_runbook_and_a_key(site):
