@@ -39,7 +39,6 @@ nav:
       - reference/major-upgrade.md
       - reference/import.md
       - reference/operations.md
-      - reference/operation-tables.md
       - reference/drivers.md
       - reference/routers.md
       - reference/sites.md
@@ -56,5 +55,4 @@ nav:
       - reference/migrating-by-hand.md
       - reference/architecture.md
       - reference/invariants.md
-      - reference/rules.md
       - reference/benchmarks.md

@@ -2,7 +2,6 @@
 
 #include <gmock/gmock.h>
 
-#include <fstream>
 #include <random>
 
 #include "operations/tables/manual.hpp"
@@ -156,11 +155,15 @@ TEST(Record, WithAnyValueUnderAnyKeyIsReadOrRefused) {
   }
 }
 
-TEST(Tables, AreInTheManual) {
-  std::stringstream page;
-  page << std::ifstream(MATRIARCH_PROJECT_DIR "/docs/reference/operation-tables.md").rdbuf();
-  EXPECT_TRUE(page.str() == tables_in_markdown())
-      << "run: matriarch operation tables > docs/reference/operation-tables.md";
+TEST(Tables, ArePrintedWithEveryPhase) {
+  const std::string text = tables_in_markdown();
+  for (const Operation& operation : one_of_each_kind()) {
+    const auto begin = text.find(fmt::format("\n## {}\n", operation.name()));
+    ASSERT_NE(begin, std::string::npos) << operation.name();
+    const std::string section = text.substr(begin, text.find("\n## ", begin + 1) - begin);
+    for (const Stage& stage : table_of(operation).stages)
+      EXPECT_THAT(section, HasSubstr(fmt::format(" | {} | ", stage.says))) << operation.name();
+  }
 }
 
 }  // namespace

@@ -56,12 +56,14 @@ TEST(House, ARowCanBeTakenOutAndSwapped) {
   EXPECT_FALSE(has(without(the_house(), "view-not-fresh"), "view-not-fresh"));
 }
 
-// `matriarch rules --markdown > docs/rules.md` after a change of the tables.
-TEST(House, TheDocumentIsPrintedFromTheTables) {
-  std::ifstream file(std::string(MATRIARCH_SOURCE_DIR) + "/docs/reference/rules.md");
-  std::stringstream document;
-  document << file.rdbuf();
-  EXPECT_EQ(document.str(), as_markdown(the_house()));
+TEST(House, MarkdownHasEveryRowUnderItsTable) {
+  const std::string text = as_markdown(the_house());
+  for_each_row([&](const Table& table, const Rule& rule) {
+    const auto begin = text.find(fmt::format("\n## {}\n", table.name));
+    ASSERT_NE(begin, std::string::npos) << table.name;
+    const auto row = text.find(fmt::format("\n| `{}` | {}", rule.name, rule.explains), begin);
+    EXPECT_LT(row, text.find("\n## ", begin + 1)) << rule.name;
+  });
 }
 
 TEST(Waivers, TheManualHasTheirTable) {
