@@ -67,8 +67,23 @@ Described described() {
   return result;
 }
 
+// Commands that Patroni does not have stand only in docs/reference/commands.md.
+Described with_our_commands(Described result) {
+  const Names of_patroni = result.commands;
+  std::istringstream lines(document::text_of(document::kProject / "docs/reference/commands.md"));
+  std::string command;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with("## ")) command = line.substr(3);
+    if (command.empty() || of_patroni.contains(command)) continue;
+    result.commands.insert(command);
+    if (!line.starts_with("- `")) continue;
+    for (const auto& option : document::matches_in(line.substr(0, line.find('`', 3)), R"([` ](-[-a-zA-Z]+))")) result.options.insert(command + " " + option);
+  }
+  return result;
+}
+
 TEST(Compatibility, CommandsAndOptionsAreThoseOfTheHelp) {
-  const Described document = described();
+  const Described document = with_our_commands(described());
   Names commands = document.commands, options;
   for (const auto& [command, option] : document.refused) commands.insert(command);
   Desk desk;

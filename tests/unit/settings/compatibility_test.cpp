@@ -37,11 +37,40 @@ std::string section_of(const Key& key) {
   return std::string(name.find('.') == std::string_view::npos ? "" : name.substr(0, name.find('.')));
 }
 
+bool is_said_alike(const Key& a, const Key& b) { return a.about == b.about && a.apply == b.apply && a.type == b.type && a.default_text() == b.default_text(); }
+
 // Keys that are said the same of share a row: `a.b`, `.c`.
 bool is_said_together(const Key& a, const Key& b) {
   const auto parent = [](const Key& key) { return key.name().substr(0, key.name().rfind('.')); };
-  return section_of(a) != "" && parent(a) == parent(b) && a.about == b.about && a.apply == b.apply && a.type == b.type && a.default_text() == b.default_text();
+  return section_of(a) != "" && parent(a) == parent(b) && is_said_alike(a, b);
 }
+
+// The manual says that the first has every key of the second, and lists only what differs.
+constexpr std::pair<std::string_view, std::string_view> kTwins[] = {
+    {"etcd.", "etcd3."},
+    {"exhibitor.", "zookeeper."},
+    {"postgresql.authentication.superuser.", "postgresql.authentication.replication."},
+    {"postgresql.authentication.rewind.", "postgresql.authentication.replication."},
+};
+
+// The key that has the same name below another prefix, if there is one.
+const Key* counterpart_of(const Key& key, std::string_view prefix, std::string_view other_prefix) {
+  if (!key.name().starts_with(prefix)) return nullptr;
+  const std::string name = fmt::format("{}{}", other_prefix, key.name().substr(prefix.size()));
+  for (const Key& other : local_keys()) {
+    if (other.name() == name) return &other;
+  }
+  return nullptr;
+}
+
+bool is_said_by_its_twin(const Key& key) {
+  for (const auto& [prefix, listed] : kTwins) {
+    if (const Key* twin = counterpart_of(key, prefix, listed)) return is_said_alike(key, *twin);
+  }
+  return false;
+}
+
+bool is_in_use(const Key& key) { return key.more.support == Support::kSupported || key.more.support == Support::kDiffers; }
 
 std::string rows_of(const std::vector<const Key*>& keys, bool with_apply) {
   std::string text;
@@ -70,7 +99,7 @@ std::string tables_of(std::span<const Key> keys, const std::function<bool(const 
 }
 
 std::string local_reference() {
-  return tables_of(local_keys(), [](const Key& key) { return key.more.support == Support::kSupported || key.more.support == Support::kDiffers; }, true);
+  return tables_of(local_keys(), [](const Key& key) { return is_in_use(key) && !is_said_by_its_twin(key); }, true);
 }
 std::string dynamic_reference() {
   return tables_of(dynamic_keys(), [](const Key& key) { return key.apply == Apply::kDynamicOnly && key.more.support != Support::kNoEffect; }, false);
@@ -88,17 +117,23 @@ std::string_view word_of(Support support) {
   return {};
 }
 
+// Keys with the same note share a row.
 std::string differences() {
-  std::string text = "\n| key | support | note |\n| --- | --- | --- |\n";
+  std::vector<std::pair<std::string, std::string>> rows;  // what is said, and of which keys
   std::set<std::string> told;
   for (const auto keys : {local_keys(), dynamic_keys()}) {
     for (const Key& key : keys) {
       const bool is_section = key.more.support == Support::kRefused;
       const std::string name(is_section ? key.path.substr(0, key.path.find('.')) : key.name());
       if (key.more.support == Support::kSupported || !told.insert(name).second) continue;
-      text += fmt::format("| `{}` | {} | {} |\n", name, word_of(key.more.support), cell(key.more.note.empty() ? "not supported yet" : key.more.note));
+      const std::string said = fmt::format("{} | {}", word_of(key.more.support), cell(key.more.note.empty() ? "not supported yet" : key.more.note));
+      const auto found = std::find_if(rows.begin(), rows.end(), [&](const auto& row) { return row.first == said; });
+      if (found == rows.end()) rows.emplace_back(said, fmt::format("`{}`", name));
+      else found->second += fmt::format(", `{}`", name);
     }
   }
+  std::string text = "\n| key | support | note |\n| --- | --- | --- |\n";
+  for (const auto& [said, names] : rows) text += fmt::format("| {} | {} |\n", names, said);
   return text + "\n";
 }
 
@@ -133,6 +168,16 @@ const auto kConfiguration = document::kProject / "docs/reference/configuration.m
 TEST(Compatibility, EveryKeyIsInTheManual) {
   document::expect_printed("local keys", local_reference(), kConfiguration);
   document::expect_printed("dynamic keys", dynamic_reference(), kConfiguration);
+}
+
+TEST(Compatibility, ATwinHasEveryKeyThatIsListedForTheOther) {
+  for (const auto& [prefix, listed] : kTwins) {
+    for (const Key& key : local_keys()) {
+      if (!key.name().starts_with(listed) || !is_in_use(key)) continue;
+      const Key* twin = counterpart_of(key, listed, prefix);
+      EXPECT_TRUE(twin != nullptr && is_in_use(*twin)) << prefix << " lacks " << key.name();
+    }
+  }
 }
 
 TEST(Compatibility, EveryDifferenceIsInTheDocument) { document::expect_printed("settings", differences()); }
