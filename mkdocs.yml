@@ -16,7 +16,7 @@ nav:
   - Contents: index.md
   - Begin here: [first-cluster.md, concepts.md, failover.md]
   - Runbooks: [troubleshooting.md]
-  - Setting up: [install.md, packages.md, kubernetes.md, automation.md, import.md, migrating-from-patroni.md, migrating-by-hand.md]
+  - Setting up: [install.md, packages.md, kubernetes.md, automation.md, import.md, migrating-from-patroni.md]
   - Before production: [promises.md, connecting.md, routing.md, backups.md, archive.md, monitoring.md, dashboard.md, security.md, logins.md, takeover.md, watchdog.md,
                         sites.md, change-capture.md]
   - From day to day: [operating.md, patch-night.md, members.md, history.md, upgrading.md, operations.md, stores.md, store-move.md]

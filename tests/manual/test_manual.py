@@ -84,8 +84,11 @@ def test_the_first_cluster_needs_no_reference():
     assert "reference/" not in (PROJECT / "docs/first-cluster.md").read_text()
 
 
-def test_notes_about_earlier_versions_stand_in_one_place():
-    assert [page.name for page in MANUAL if re.search(r"\b0\.[12]\.0\b|earlier (Matriarch|release|versions? of Matriarch)", prose(page))] == ["upgrading.md"]
+def test_only_the_pages_on_upgrading_speak_of_releases():
+    """What an upgrade needs stands in CHANGELOG.md. The other pages describe the present, except where the program prints them."""
+    pages = [page for page in MANUAL if page.name != "upgrading.md" and not re.search(r"[Pp]rinted (by|from that table, by) `matriarch", prose(page))]
+    release = r"(?<![\d.])0\.\d+\.0\b|(earlier|older) (Matriarch|release|version)\b|[Tt]his (version|release) of Matriarch"
+    assert [(page.name, found[0]) for page in pages if (found := re.search(release, prose(page)))] == []
 
 
 def test_no_table_cell_is_an_essay():
