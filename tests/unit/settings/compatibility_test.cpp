@@ -92,9 +92,16 @@ std::string tables_of(std::span<const Key> keys, const std::function<bool(const 
     if (found == sections.end()) found = sections.insert(sections.end(), {section_of(key), {}});
     found->second.push_back(&key);
   }
-  const std::string head = with_apply ? "| key | type | default | a change counts after | |\n| --- | --- | --- | --- | --- |\n" : "| key | type | default | |\n| --- | --- | --- | --- |\n";
   std::string text;
-  for (const auto& [name, rows] : sections) text += (name.empty() ? "\n" : fmt::format("\n#### `{}`\n\n", name)) + head + rows_of(rows, with_apply);
+  for (const auto& [name, rows] : sections) {
+    text += name.empty() ? "\n" : fmt::format("\n#### `{}`\n\n", name);
+    // What holds for a whole section stands above its table.
+    const std::string_view first = word_of(rows.front()->apply);
+    const bool has_column = with_apply && std::any_of(rows.begin(), rows.end(), [&](const Key* key) { return word_of(key->apply) != first; });
+    if (with_apply && !has_column) text += rows.front()->apply == Apply::kBootstrap ? "These count only for a new cluster.\n\n" : fmt::format("A change counts after a {}.\n\n", first);
+    text += has_column ? "| key | type | default | a change counts after | |\n| --- | --- | --- | --- | --- |\n" : "| key | type | default | |\n| --- | --- | --- | --- |\n";
+    text += rows_of(rows, has_column);
+  }
   return text + "\n";
 }
 
