@@ -4,24 +4,13 @@
 #include <string>
 #include <vector>
 
+#include "model/failure.hpp"
+
 namespace matriarch::ctl {
 
-// "Error: TEXT" on stderr.
-struct Failure {
-  std::string text;
-  int exit_code = 1;
-};
-
-// Why `work` has failed; empty if it has not.
-template <typename Work>
-std::string failure_in(const Work& work) {
-  try {
-    work();
-    return {};
-  } catch (const Failure& failure) {
-    return failure.text;
-  }
-}
+using model::Failure;  // "Error: TEXT" on stderr
+using model::failure_of;
+using model::must;
 
 // Ctrl-C, or the end of the input at a prompt: "Aborted!".
 struct Aborted {};

@@ -133,8 +133,8 @@ int run(const std::string& program, std::vector<std::string> arguments, const Wo
     return 0;
   } catch (const Failure& failure) {
     streams.out.flush();
-    fmt::print(streams.err, "Error: {}\n", failure.text);
-    return fail(failure.text, failure.exit_code);
+    fmt::print(streams.err, "Error: {}\n", failure.what());
+    return fail(failure.what(), failure.exit_code);
   } catch (const Aborted&) {
     streams.out.flush();
     fmt::print(streams.err, "\nAborted!\n");

@@ -29,7 +29,7 @@ int Tally::carry_out(const std::string& cluster_name, const std::function<int()>
     if (context_.strict()) return code;
     return everybody_answered_ ? 0 : std::min(code, 1);
   } catch (const Failure& failure) {
-    if (as_json()) print_document(failure.exit_code, failure.text);
+    if (as_json()) print_document(failure.exit_code, failure.what());
     throw;
   }
 }

@@ -19,7 +19,7 @@ std::string HostTurn::await(system::Wait wait, const Step& step) {
 }
 
 std::string HostTurn::write_note(const Facts& judged, const boost::json::object& document) {
-  return failure_in([&] { write_configuration(context_, cluster_, judged.cluster, document); });
+  return failure_of([&] { write_configuration(context_, cluster_, judged.cluster, document); });
 }
 
 std::string HostTurn::give_primary_away(const Facts& facts) {

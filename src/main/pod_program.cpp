@@ -9,10 +9,10 @@ namespace matriarch::main {
 
 int run_in_pod(const std::string& part) {
   pod::Start start;
-  const std::string failure = operations::failure_of([&] {
+  const std::string failure = model::failure_of([&] {
     if (part == "follow") return pod::follow_values();
     if (part == "depart") return pod::depart();
-    if (part != "start") throw pod::Failed("expected start, follow or depart");
+    if (part != "start") throw model::Failure("expected start, follow or depart");
     // Process 1 gets no signal that it has no handler for.
     (void)std::signal(SIGTERM, [](int) { std::_Exit(0); });
     start = pod::prepare_start();

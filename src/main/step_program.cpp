@@ -13,10 +13,10 @@
 namespace matriarch::main {
 namespace {
 
+using model::must;
 using node::Configuration;
 using node::process_environment;
 using node::why_files_are_closed;
-using operations::must;
 
 // From the primary that the store's record names, not the request: it gets this node's login.
 std::string catalogs_of_primary(boost::asio::io_context& io, ctl::MemberCalls& calls,
@@ -29,7 +29,7 @@ std::string catalogs_of_primary(boost::asio::io_context& io, ctl::MemberCalls& c
       .timeout = std::chrono::seconds(30)};
   auto answer = net::result_of(io, calls.call(call));
   if (!answer || answer->status != 200)
-    throw operations::Failed("the primary sends no catalogs: " + (answer ? answer->body : answer.error().what));
+    throw model::Failure("the primary sends no catalogs: " + (answer ? answer->body : answer.error().what));
   return std::move(answer->body);
 }
 
@@ -55,12 +55,12 @@ operations::Node node_of(std::map<std::string, std::string>& options) {
 
 int run_step_program(const std::string& file, const std::string& run_directory, const std::string& request_file) {
   boost::json::object news;
-  const std::string failure = operations::failure_of([&] {
+  const std::string failure = model::failure_of([&] {
     const auto request = boost::json::parse(must(system::read_file(request_file, 8U << 20U))).as_object();
     std::filesystem::remove(request_file);
     Configuration configuration = must(Configuration::read(file, settings::Purpose::kNode));
     if (configuration.settings()->postgresql.data_dir != model::text_at(request, "data_dir"))
-      throw operations::Failed("postgresql.data_dir has changed in its file: undo that, or restart the service");
+      throw model::Failure("postgresql.data_dir has changed in its file: undo that, or restart the service");
     configuration.clear_environment();
     postgres::set_libpq_variables_aside();
     operations::Node node{
@@ -75,7 +75,7 @@ int run_step_program(const std::string& file, const std::string& run_directory, 
       return catalogs_of_primary(io, *calls, request.at("operation").as_object(), offset);
     };
     const operations::StepWork* step = operations::find_step(model::text_at(request, "step"));
-    if (step == nullptr) throw operations::Failed("there is no such step");
+    if (step == nullptr) throw model::Failure("there is no such step");
     if (request.contains("was_ended")) return step->stop_daemons(node, request.at("arguments").as_object());
     news.emplace("result", operations::run_step(*step, node, request.at("arguments").as_object()));
     news["is_held"] = operations::is_held(node.settings);
@@ -87,10 +87,9 @@ int run_step_program(const std::string& file, const std::string& run_directory, 
 
 int run_standby_from_backup(const std::vector<std::string>& words) {
   auto options = options_in(words);
-  const std::string failure = operations::failure_of([&] {
+  const std::string failure = model::failure_of([&] {
     if (options["--datadir"].empty() || options["--connstring"].empty())
-      throw operations::Failed(
-          "this is a replica method, which the agent runs: see /usr/share/doc/matriarch/backups.md");
+      throw model::Failure("this is a replica method, which the agent runs: see /usr/share/doc/matriarch/backups.md");
     operations::restore_standby_of(node_of(options), options["--connstring"]);
   });
   if (!failure.empty()) fmt::print(stderr, "no standby from the backup: {}\n", failure);
@@ -101,7 +100,7 @@ int run_first_node_step(const std::vector<std::string>& words) {
   auto options = options_in(words);
   postgres::set_libpq_variables_aside();
   boost::json::object news;
-  const std::string failure = operations::failure_of([&] {
+  const std::string failure = model::failure_of([&] {
     const boost::json::value arguments =
         boost::json::parse(options.contains("--arguments") ? options["--arguments"] : "{}");
     news.emplace("result",

@@ -89,7 +89,7 @@ ctl::StoreOperations store_operations(const model::Settings& settings) {
   store.why_ended = [kept] { return why_ended(*kept); };
   store.recover = [kept] { return admin::recover(member_settings(*kept)); };
   store.request_recovery = [](bool risks_two_primaries) -> StoreAnswer<void> {
-    const std::string failure = operations::failure_of([&] { pod::request_recovery(risks_two_primaries); });
+    const std::string failure = model::failure_of([&] { pod::request_recovery(risks_two_primaries); });
     return failure.empty() ? StoreAnswer<void>() : std::unexpected(failure);
   };
   return store;

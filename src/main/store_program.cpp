@@ -93,7 +93,7 @@ int run(const Configuration& configuration, const std::string& run_directory, bo
   const bool is_in_pod = host::is_pod_of_chart(configuration.source().environment);
   if (is_in_pod) program.member.objection_to_founding = pod::objection_to_founding;
   const int code = consensus::run_store(std::move(program));
-  const std::string failure = is_in_pod && code == system::kRemoved ? operations::failure_of(pod::note_removal) : "";
+  const std::string failure = is_in_pod && code == system::kRemoved ? model::failure_of(pod::note_removal) : "";
   if (!failure.empty()) journal.log(ports::Level::kError, "store: " + failure);
   return code;
 }

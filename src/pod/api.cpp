@@ -21,8 +21,8 @@ constexpr auto kForApi = 5s;
 
 kubernetes::Answer answer_to(boost::asio::io_context& io, kubernetes::Client& client, kubernetes::Call call) {
   auto answer = net::result_of(io, client.call(std::move(call), std::chrono::steady_clock::now() + kForApi));
-  if (!answer) throw Failed("Kubernetes: " + answer.error().what);
-  if (!answer->is_good() && !answer->is_overtaken()) throw Failed("Kubernetes: " + refusal_of(*answer).what);
+  if (!answer) throw Failure("Kubernetes: " + answer.error().what);
+  if (!answer->is_good() && !answer->is_overtaken()) throw Failure("Kubernetes: " + refusal_of(*answer).what);
   return std::move(*answer);
 }
 
@@ -41,7 +41,7 @@ json::object Api::read(const std::string& path) {
   const kubernetes::Answer answer = answer_to(io_, *client_, {.path = path});
   if (!answer.is_good()) return {};
   const auto object = model::read_json(answer.body);
-  if (!object || !object->is_object()) throw Failed("Kubernetes has answered with no object for " + path);
+  if (!object || !object->is_object()) throw Failure("Kubernetes has answered with no object for " + path);
   return object->get_object();
 }
 
@@ -73,7 +73,7 @@ json::object Api::find(const std::string& kind, const std::string& name) {
   json::object object;
   try {
     object = read(path);
-  } catch (const Failed&) {
+  } catch (const Failure&) {
     known_.erase(path);
     throw;
   }
@@ -84,7 +84,7 @@ json::object Api::find(const std::string& kind, const std::string& name) {
 
 json::object Api::get(const std::string& kind, const std::string& name) {
   json::object object = find(kind, name);
-  if (object.empty()) throw Failed(fmt::format("there is no {}/{} in the namespace {}", kind, name, name_space_));
+  if (object.empty()) throw Failure(fmt::format("there is no {}/{} in the namespace {}", kind, name, name_space_));
   return object;
 }
 
@@ -120,7 +120,7 @@ Secret Api::fill(const std::string& name, const std::function<Texts(const Secret
     patch(path_of("secrets") + "/" + name,
           {{"metadata", json::object{{"resourceVersion", present.version}}}, {"data", data}});
   }
-  throw Failed(fmt::format("somebody keeps changing the Secret {}", name));
+  throw Failure(fmt::format("somebody keeps changing the Secret {}", name));
 }
 
 void Api::annotate(const std::string& pod, const std::string& key, const std::string& value) {

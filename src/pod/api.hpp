@@ -1,4 +1,4 @@
-// The objects of Kubernetes, for code that blocks. Everything throws Failed.
+// The objects of Kubernetes, for code that blocks. Everything throws Failure.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -12,8 +12,9 @@ namespace matriarch::pod {
 
 namespace fs = std::filesystem;
 namespace json = boost::json;
-using operations::Failed;
-using operations::must;
+using model::Failure;
+using model::failure_of;
+using model::must;
 using operations::Texts;
 using operations::Words;
 

@@ -26,7 +26,7 @@ std::string password_of_owner(Pod& pod, const Application& app) {
   const Secret secret = app.secret.empty() ? pod.api.fill(pod.release + "-app", make) : pod.api.secret(app.secret);
   std::string password = without_line_end(secret["password"]);
   if (password.empty() || model::is_placeholder(password))
-    throw Failed(fmt::format("the Secret {} has no key `password`, or only a placeholder there", secret.name));
+    throw Failure(fmt::format("the Secret {} has no key `password`, or only a placeholder there", secret.name));
   return password;
 }
 
@@ -38,8 +38,9 @@ void make_owner(operations::Session& session, const model::Credentials& owner) {
   const std::string mark = fmt::format("COMMENT ON ROLE {} IS {}", session.connection().identifier(owner.username),
                                        sql_literal(kMarkOfOwner));
   if (!found.empty() && found[0][1] != kMarkOfOwner)
-    throw Failed(fmt::format("the role {} exists with another password. Name another app.owner, or hand it over by: {}",
-                             owner.username, mark));
+    throw Failure(
+        fmt::format("the role {} exists with another password. Name another app.owner, or hand it over by: {}",
+                    owner.username, mark));
   session.ask("BEGIN");
   session.await(postgres::make_role(session.connection(), owner, "", postgres::deadline_in(std::chrono::seconds(30))));
   session.ask(mark + "; COMMIT");
@@ -54,7 +55,7 @@ void make_database(operations::Session& session, const Application& app) {
   const std::string database = connection.identifier(app.database), role = connection.identifier(app.owner);
   if (owner.empty()) session.ask(fmt::format("CREATE DATABASE {} OWNER {}", database, role));
   if (!owner.empty() && owner.front() != app.owner)
-    throw Failed(
+    throw Failure(
         fmt::format("the database {} belongs to {}. Name that as app.owner, or run: ALTER DATABASE {} OWNER TO {}",
                     app.database, owner.front(), database, role));
 }

@@ -47,7 +47,7 @@ std::string own_pair(const Pod& pod, const Values& values, const setup::Authorit
 
 std::string pair_of_user(const Secret& secret) {
   if (secret["tls.crt"].empty() || secret["tls.key"].empty())
-    throw Failed(fmt::format("the Secret {} lacks tls.crt or tls.key", secret.name));
+    throw Failure(fmt::format("the Secret {} lacks tls.crt or tls.key", secret.name));
   return secret["tls.crt"] + "\n" + secret["tls.key"];
 }
 

@@ -18,7 +18,7 @@ std::string choose_successor(Pod& pod, const model::Cluster& cluster) {
     const model::Member* member = cluster.find(model::MemberName(text_in(sibling, "metadata.name")));
     if (member != nullptr && member->is_running() && !member->tags.nofailover()) return member->name.text;
   }
-  throw Failed("no Pod that stays is ready to lead");
+  throw Failure("no Pod that stays is ready to lead");
 }
 
 void hand_over(Pod& pod, const model::Cluster& cluster) {
@@ -34,7 +34,7 @@ void leave(Pod& pod) {
   }
   const model::Member* leader = cluster->leader_member();
   if (leader == nullptr || !leader->is_running() || pod.is_surplus(leader->name.text))
-    throw Failed("no Pod that stays leads yet");
+    throw Failure("no Pod that stays leads yet");
   Pod::command({"store", "remove", pod.name, "--force"});
   note_removal();
 }
@@ -55,7 +55,7 @@ void depart() {
   if (!pod.is_surplus(pod.name)) return hand_over_for_update(pod);
   // The rest of the Pod's grace period is for PostgreSQL's last checkpoint.
   for (system::Wait wait(10min, 1s, say); wait.again() && pod.is_surplus(pod.name);) {
-    const std::string failure = operations::failure_of([&] { leave(pod); });
+    const std::string failure = failure_of([&] { leave(pod); });
     if (failure.empty()) return;
     wait.tell("this Pod cannot leave yet: " + failure);
   }

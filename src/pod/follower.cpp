@@ -36,10 +36,10 @@ class Retries {
   void run(const std::string& values, const std::function<void()>& work) {
     if (std::exchange(values_, values) != values) until_ = Clock::now() + backoff_.after(true);
     if (Clock::now() >= until_) {
-      failure_ = operations::failure_of(work);
+      failure_ = failure_of(work);
       until_ = Clock::now() + backoff_.after(failure_.empty());
     }
-    if (!failure_.empty()) throw Failed(failure_);
+    if (!failure_.empty()) throw Failure(failure_);
   }
 
  private:
@@ -75,7 +75,7 @@ class Follower {
 
   // What fails keeps nothing else from being done.
   void attempt(const std::function<void()>& work) {
-    std::string failure = operations::failure_of(work);
+    std::string failure = failure_of(work);
     if (!failure.empty() && !operations::has(troubles_, failure)) troubles_.push_back(std::move(failure));
   }
 
@@ -148,9 +148,9 @@ class Follower {
   void require_quiet(const model::Cluster& cluster, std::string_view what) {
     const json::object set = pod_.api.get("statefulsets", pod_.release);
     if (model::flag_at(cluster.configuration(), "pause"))
-      throw Failed(fmt::format("{} waits for the end of the pause", what));
+      throw Failure(fmt::format("{} waits for the end of the pause", what));
     if (!all_serve(pod_, cluster) || text_in(set, "status.currentRevision") != text_in(set, "status.updateRevision"))
-      throw Failed(fmt::format("{} waits until all Pods are updated and stream", what));
+      throw Failure(fmt::format("{} waits until all Pods are updated and stream", what));
   }
 
   // Those that ended before they could leave.

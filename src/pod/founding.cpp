@@ -17,13 +17,6 @@ namespace {
 
 constexpr const char *kRestored = "restored", *kHadBackups = "had-backups", *kRestoredFile = "restored.json";
 
-template <typename Work>
-std::string failure_with_repository(const Work& work) {
-  std::string of_command;
-  const std::string own = operations::failure_of([&] { of_command = ctl::failure_in(work); });
-  return own + of_command;
-}
-
 // That of the values, or one that the user has mounted pgBackRest's file for.
 std::optional<setup::BackupConfiguration> own_repository(Pod& pod) {
   if (const Repository named = pod.values().backup; !named.repository.empty()) return configuration_of(pod, named);
@@ -38,7 +31,7 @@ std::string command_to_forget(const Pod& pod, const char* note) {
 
 std::string objection_of_repository(Pod& pod) {
   bool has_backups = false, is_known = false;
-  const std::string failure = failure_with_repository([&] {
+  const std::string failure = failure_of([&] {
     const auto repository = own_repository(pod);
     is_known = repository.has_value();
     has_backups = repository && ctl::FirstRepository(pod.environment, std::cerr, *repository).has_backups();
@@ -57,7 +50,7 @@ json::object target_of(const RestoreSource& source) {
   if (source.time.empty()) return model::encode(operations::RecoveryTarget());
   const auto time = model::parse_timestamp(source.time);
   if (!time)
-    throw Failed(
+    throw Failure(
         fmt::format("restoreFrom.time is '{}', and no time with a zone, as in 2030-05-29 14:32:00+02", source.time));
   return model::encode(operations::RecoveryTarget{"time", model::format_timestamp(*time, {}, ' ')});
 }
@@ -92,7 +85,7 @@ json::object recover(Pod& pod, const json::object& node, const model::Settings& 
   // The note in the Secret is lost with the namespace, and values that were left as they are would go back in time
   // again.
   if (source.takes_over && !source.time.empty() && repository.former_restore() == source.time)
-    throw Failed(
+    throw Failure(
         "the cluster in this repository was itself restored to that time, and has served since. Take restoreFrom.time "
         "out for its newest data, or write it in another way to go back there");
   repository.plan(place);
@@ -150,7 +143,7 @@ std::string why_not_to_found(Pod& pod, const model::Settings& settings) {
 void prepare_restore(Pod& pod, json::object& node, const model::Settings& settings) {
   if (pod.name == pod.name_of(0) && !has_recovered(pod, settings)) {
     json::object outcome;
-    const std::string failure = failure_with_repository([&] { outcome = recover(pod, node, settings); });
+    const std::string failure = failure_of([&] { outcome = recover(pod, node, settings); });
     outcome[failure.empty() ? "of" : "failure"] = failure.empty() ? pending_restore(pod) : failure;
     write_own(kRestoredFile, json::serialize(outcome));
   }

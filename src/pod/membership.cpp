@@ -27,8 +27,8 @@ Identity identity_of(const model::Settings& settings) {
 // Kubernetes may see those that this Pod cannot reach.
 void require_no_serving_sibling(Pod& pod) {
   if (const auto siblings = pod.ready_siblings(); !siblings.empty())
-    throw Failed(fmt::format("{} is ready. If its host is off, wait until Kubernetes knows",
-                             text_in(siblings.front(), "metadata.name")));
+    throw Failure(fmt::format("{} is ready. If its host is off, wait until Kubernetes knows",
+                              text_in(siblings.front(), "metadata.name")));
 }
 
 // The others are told first: they must not come back as a second cluster.
@@ -88,7 +88,7 @@ bool settle_membership(Pod& pod, const model::Settings& settings) {
   const std::string option = read_own(kRecoveryFile);
   fs::remove(own_file(kRecoveryFile));
   const bool has_store = is_member(settings);
-  const std::string failure = operations::failure_of([&] {
+  const std::string failure = failure_of([&] {
     if (option.empty()) require_no_serving_sibling(pod);
     if (has_store) recover_store(pod, settings, option);
   });

@@ -31,7 +31,7 @@ Secret wanted_passwords(Pod& pod, const Passwords& own) {
       if (value.empty() && own.contains(key)) value = own.at(key);
       if (value.empty()) value = key == kApiUser ? "operator" : must(setup::make_password());
       if (own.contains(key) && own.at(key) != value && (model::is_placeholder(value) || !setup::is_fit_password(value)))
-        throw Failed(fmt::format(
+        throw Failure(fmt::format(
             "the new {} is not taken: a password is 1 to 99 printable ASCII characters, and no placeholder", key));
     }
     return wanted;
@@ -74,7 +74,7 @@ bool has_rewind_role(Pod& pod) {
 // A server that does not answer may lack them.
 bool server_has_passwords() {
   bool has_them = false;
-  operations::failure_of([&] {
+  failure_of([&] {
     const model::Settings settings = own_settings();
     operations::Session session(own_login(settings));
     has_them = has_passwords(session, settings.postgresql);

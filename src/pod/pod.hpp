@@ -1,4 +1,4 @@
-// This Pod: its names, its files and its siblings. Everything throws Failed.
+// This Pod: its names, its files and its siblings. Everything throws Failure.
 #pragma once
 
 #include "node/configuration/configuration.hpp"

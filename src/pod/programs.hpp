@@ -1,4 +1,4 @@
-// `matriarch pod start`, `follow` and `depart` (README.md). Each throws Failed.
+// `matriarch pod start`, `follow` and `depart` (README.md). Each throws Failure.
 #pragma once
 
 #include <string>

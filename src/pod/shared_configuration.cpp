@@ -44,7 +44,7 @@ bool has_stopped_restart(Pod& pod, const model::Cluster& cluster) {
 void restart_in_turn(Pod& pod, const model::Cluster& cluster) {
   const std::string version =
       fmt::format("{} {}", cluster.initialize.value_or(""), cluster.config.value().revision.value);
-  if (pod.noted(kRestartedFor) == version) throw Failed("a restart is still pending after one of all members");
+  if (pod.noted(kRestartedFor) == version) throw Failure("a restart is still pending after one of all members");
   Pod::command({"rolling-restart", "--dry-run"});
   pod.note(kRestartedFor, version);
   Pod::command({"rolling-restart", "--force"});
@@ -56,7 +56,7 @@ void restart_in_place(Pod& pod, const std::string& name) {
     const auto cluster = pod.cluster();
     if (all_serve(pod, *cluster) && !operations::has(members_with(Pending::kLoweredLimit, *cluster), name)) return;
   }
-  throw Failed(fmt::format("{} does not serve with the lower limit after its restart", name));
+  throw Failure(fmt::format("{} does not serve with the lower limit after its restart", name));
 }
 
 // No member would start again with it. An update of the image may bring it, and the next primary looks again.
@@ -69,7 +69,7 @@ void require_libraries(const json::object& patch) {
   operations::Session session(own_login(own_settings()));
   for (const Words& row : session.ask(postgres::query_for_libraries(session.connection(), parameters))) {
     if (row[0] == "library" && row[2].empty() && parameters.contains(row[3]))
-      throw Failed(
+      throw Failure(
           fmt::format("`config` is not applied: the image lacks the library {}, which {} names", row[1], row[3]));
   }
 }

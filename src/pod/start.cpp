@@ -24,7 +24,7 @@ constexpr const char *kFileOfImage = "/etc/matriarch/node.yml", *kMajorVersion =
 
 json::object yaml_in(const std::string& file) {
   const auto document = settings::parse_yaml(must(system::read_file(file, 1U << 20U)), file);
-  if (!document) throw Failed(settings::to_text(document.error()));
+  if (!document) throw Failure(settings::to_text(document.error()));
   return document->value.as_object();
 }
 
@@ -41,8 +41,8 @@ void choose_programs(Pod& pod, json::object& node) {
   const auto programs = host::programs_of(static_cast<int>(model::parse_integer(version).value_or(0)));
   if (programs) node.at("postgresql").as_object()["bin_dir"] = *programs;
   if (!programs && must_have_it)
-    throw Failed(fmt::format("the cluster runs PostgreSQL {}, which this image lacks: go back to an image that has it",
-                             version));
+    throw Failure(fmt::format("the cluster runs PostgreSQL {}, which this image lacks: go back to an image that has it",
+                              version));
 }
 
 bool names_certificate(const json::object& dynamic) {
@@ -128,7 +128,7 @@ Start prepare_start() {
   Pod pod;
   close_own_files();
   for (system::Wait wait(system::kNoLimit, std::chrono::seconds(2), say); wait.again();) {
-    const std::string failure = operations::failure_of([&] { write_files(pod); });
+    const std::string failure = failure_of([&] { write_files(pod); });
     if (failure.empty()) break;
     if (has_been_member()) {
       say("this node starts with the files of its last start: " + failure);

@@ -15,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::optional<operations::Operation> operation;
   try {
     operation = operations::read_record(document->get_object());
-  } catch (const operations::Failed&) {
+  } catch (const operations::Failure&) {
     return 0;
   }
   if (!operation) return 0;

@@ -107,10 +107,10 @@ struct Work {
   }
 
   SideData read(Side side) const {
-    if (side == Side::kSource && !model.source_is_up) throw Failed("the source does not answer");
+    if (side == Side::kSource && !model.source_is_up) throw Failure("the source does not answer");
     if (side == Side::kSource) return model.source;
     if (!member.instance().may_write() || member.instance().postmaster() != postmaster)
-      throw Failed("it is no primary");
+      throw Failure("it is no primary");
     return model.target_on(member.node);
   }
 
@@ -128,16 +128,16 @@ struct Work {
     if (World& world = member.stage.world; side == Side::kSource && world.random().chance(chance_to_break)) {
       const Milliseconds delay = world.random().between(Milliseconds(0), Milliseconds(20'000));
       world.at(world.now() + delay, kNobody, [commits, &source = model.source] { commits(source); });
-      throw Failed("the connection to the source has broken");
+      throw Failure("the connection to the source has broken");
     }
-    if (!commits(data)) throw Failed("a later step has been here");
+    if (!commits(data)) throw Failure("a later step has been here");
     if (side == Side::kSource) {
       model.source = data;
       co_return;
     }
     const auto commit = model.write_target(member.node, data);
     for (int looks = 0; !commit || !model.is_confirmed(member.node, *commit); ++looks) {
-      if (!commit || looks == 500) throw Failed("the commit is not confirmed");
+      if (!commit || looks == 500) throw Failure("the commit is not confirmed");
       co_await member.pass(Milliseconds(20));
       read(side);
     }
@@ -146,7 +146,7 @@ struct Work {
   boost::asio::awaitable<void> catch_up(int looks) {
     co_await change(order.open, [](SideData& side) { ++side.mark; });
     for (const std::int64_t mark = read(order.open).mark; read(other(order.open)).mark < mark; --looks) {
-      if (looks == 0) throw Failed("the closed side has not caught up");
+      if (looks == 0) throw Failure("the closed side has not caught up");
       co_await member.pass(Milliseconds(50));
     }
   }
@@ -213,14 +213,14 @@ Done close_side(SimMember& member, json::object request) {
 Done move_clients(SimMember& member, json::object request) {
   Work work(member, request);
   co_await work.pause();
-  if (member.stage.world.random().chance(0.2)) throw Failed("the site's command has failed");
+  if (member.stage.world.random().chance(0.2)) throw Failure("the site's command has failed");
   co_return json::object();
 }
 
 // It reads the password here before it reaches the source.
 Done open_side(SimMember& member, json::object request) {
   Work work(member, request);
-  if (!member.instance().accepts_connections()) throw Failed("connection refused");
+  if (!member.instance().accepts_connections()) throw Failure("connection refused");
   const Change open = [](SideData& side) { side.is_closed = false; };
   co_await work.change(work.order.open, open, 0.3);
   co_return json::object();

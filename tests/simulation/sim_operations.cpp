@@ -183,7 +183,7 @@ asio::awaitable<Answer> SimMember::begin_import(std::string move_clients) {
   Answer answer{202, ""};
   try {
     co_await follower.submit(std::move(operation));
-  } catch (const operations::Failed& failure) {
+  } catch (const operations::Failure& failure) {
     answer = {409, failure.what()};
   }
   co_return answer;
@@ -251,7 +251,7 @@ asio::awaitable<void> SimMember::pass(Milliseconds time) {
   } else if (step_goes_on_() || stage.world.random().chance(0.5)) {  // a short one may get to its end
     co_return;
   }
-  throw operations::Failed("it was ended halfway");
+  throw operations::Failure("it was ended halfway");
 }
 
 asio::awaitable<json::object> SimMember::run(json::object request, Watch watch) {
@@ -269,7 +269,7 @@ asio::awaitable<json::object> SimMember::run(json::object request, Watch watch) 
   try {
     json::object result = co_await step.run(*this, std::move(request));
     news["result"] = std::move(result);
-  } catch (const operations::Failed& failure) {
+  } catch (const operations::Failure& failure) {
     news["failure"] = failure.what();
   }
   --steps_under_way_;

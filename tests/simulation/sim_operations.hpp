@@ -61,7 +61,7 @@ class SimMember final : public operations::Host {
   AgentProcess& process;
   SimInstance& instance() const;
   WorkDirectory& work() const;
-  // Between the changes of a step. Throws operations::Failed if that is ended here.
+  // Between the changes of a step. Throws operations::Failure if that is ended here.
   boost::asio::awaitable<void> pass(model::Milliseconds time);
 
  private:
@@ -87,7 +87,7 @@ class SimMember final : public operations::Host {
 struct SimStep {
   std::string_view name;
   operations::Guard guard;
-  // Throws operations::Failed.
+  // Throws operations::Failure.
   boost::asio::awaitable<boost::json::object> (*run)(SimMember& member, boost::json::object request);
 };
 // Null: there is none.

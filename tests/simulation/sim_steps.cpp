@@ -27,7 +27,7 @@ Request arguments_in(const json::object& request) {
 }
 
 void require_primary(const SimMember& member) {
-  if (!member.instance().may_write()) throw Failed("connection refused, or the server is in recovery");
+  if (!member.instance().may_write()) throw Failure("connection refused, or the server is in recovery");
 }
 
 // The site's files stay, and with them the names that commits wait for.
@@ -106,7 +106,7 @@ Done start_as_primary(SimMember& member, json::object request) {
   const std::optional<Milliseconds> no_limit;
   const auto started = co_await member.process.postgres.start(model::PostgresRole::kPrimary, none, no_limit);
   if (!member.instance().is_running()) member.process.guardian.publish_writable(false);
-  if (!started) throw Failed(started.error().what);
+  if (!started) throw Failure(started.error().what);
   co_return encode(Server{true});
 }
 
@@ -142,7 +142,7 @@ Done take_backup(SimMember& member, json::object /*request*/) {
 Done plan_recovery(SimMember& member, json::object /*request*/) {
   co_await takes(member, 100);
   Position target = member.instance().disk().position;
-  if (target.branch < 0) throw Failed("it has no data");
+  if (target.branch < 0) throw Failure("it has no data");
   target.lsn = std::max(member.stage.wal.branch(target.branch).switched_at, target.lsn - 1'000);
   member.stage.operations->target = target;
   co_return encode(Planned{WrittenPlan{.backup = "one"}, ""});
@@ -160,7 +160,7 @@ Done restore_primary(SimMember& member, json::object request) {
   co_await takes(member, 50);
   move_aside(member);
   co_await takes(member, 1'000);
-  if (member.stage.world.random().chance(0.05)) throw Failed("a file of the archive is damaged");
+  if (member.stage.world.random().chance(0.05)) throw Failure("a file of the archive is damaged");
   member.instance().disk() = standby_at(member, arguments_in<Aim>(request).system_id, member.stage.operations->target);
   co_return encode(Reached{"one", "psql", ""});
 }
@@ -206,7 +206,7 @@ bool has_new_version(const SimMember& member) {
 
 Done describe_for_upgrade(SimMember& member, json::object /*request*/) {
   co_await takes(member, 30);
-  if (!member.instance().accepts_connections()) throw Failed("connection refused");
+  if (!member.instance().accepts_connections()) throw Failure("connection refused");
   co_return encode(
       ServerFacts{kEditionOfUpgrade, has_new_version(member) ? "17" : "15", member.instance().disk().system_id});
 }
@@ -215,10 +215,10 @@ Done upgrade_primary(SimMember& member, json::object request) {
   const Disk& old = member.instance().disk();
   member.work().fresh.reset();
   if (member.instance().is_running() || old.position.lsn != arguments_in<UpgradeOrder>(request).checkpoint.value)
-    throw Failed("the primary has run again since it was stopped");
+    throw Failure("the primary has run again since it was stopped");
   co_await takes(member, 1'000);
   Random& random = member.stage.world.random();
-  if (random.chance(0.05)) throw Failed("pg_upgrade has failed");
+  if (random.chance(0.05)) throw Failure("pg_upgrade has failed");
   const std::uint64_t lsn = old.position.lsn + 10'000;
   Disk& fresh = member.work().fresh.emplace(
       standby_at(member, std::to_string(7'100'000'000'000'000'000ULL + random.between(0, 1'000'000'000)),
@@ -239,7 +239,7 @@ Done upgrade_standby(SimMember& member, json::object request) {
   const auto& catalogs = member.stage.operations->work[primary].fresh;
   if (!catalogs || member.stage.nodes[static_cast<std::size_t>(primary)]->member() == nullptr ||
       !member.stage.network.both_ways(member.node, primary))
-    throw Failed("the primary sends no catalogs");
+    throw Failure("the primary sends no catalogs");
   member.work().fresh = standby_at(member, catalogs->system_id, catalogs->position);
   co_return encode(UpgradedStandby());
 }
@@ -248,7 +248,7 @@ Done exchange(SimMember& member, json::object /*request*/) {
   co_await takes(member, 50);
   WorkDirectory& work = member.work();
   if (!work.former) {
-    if (!work.fresh) throw Failed("there is no new data");
+    if (!work.fresh) throw Failure("there is no new data");
     work.former = std::exchange(member.instance().disk(), *work.fresh);
     work.postmaster_at_exchange = member.instance().postmaster();
   }
@@ -265,7 +265,7 @@ Done undo_upgrade(SimMember& member, json::object /*request*/) {
   co_await takes(member, 100);
   WorkDirectory& work = member.work();
   if (work.former && (!member.is_held() || new_server_has_run(member.stage, member.node)))
-    throw Failed("the new server may have run here: the old data is of no use");
+    throw Failure("the new server may have run here: the old data is of no use");
   if (auto former = std::exchange(work.former, std::nullopt)) member.instance().disk() = *former;
   if (member.is_held() && member.instance().process() != SimInstance::Process::kStopping)
     member.instance().stop_fast([] {});
@@ -275,14 +275,14 @@ Done undo_upgrade(SimMember& member, json::object /*request*/) {
 }
 
 Done copy_from_primary(SimMember& member, json::object /*request*/) {
-  if (member.instance().is_running()) throw Failed("a server runs on this member's data: stop it");
+  if (member.instance().is_running()) throw Failure("a server runs on this member's data: stop it");
   member.instance().disk() = {};
   co_await takes(member, 1'000);
   const auto& leader = member.stage.raft.cluster()->leader;
   const NodeId source = leader ? names_of(member.stage).node_of(leader->name.text) : -1;
   if (source < 0 || !member.stage.network.both_ways(member.node, source) ||
       !member.stage.instances[static_cast<std::size_t>(source)]->may_write())
-    throw Failed("pg_basebackup has failed");
+    throw Failure("pg_basebackup has failed");
   const Disk& theirs = member.stage.instances[static_cast<std::size_t>(source)]->disk();
   member.instance().disk() = standby_at(member, theirs.system_id, theirs.position);
   co_return json::object();
@@ -307,7 +307,7 @@ Done remove_old_data(SimMember& member, json::object request) {
   for (int looks = 0; member.work().former && !arguments_in<UpgradeOrder>(request).goes_back &&
                       !member.instance().accepts_connections();
        ++looks) {
-    if (looks == 40) throw Failed("connection refused");
+    if (looks == 40) throw Failure("connection refused");
     co_await takes(member, 1'000);
   }
   member.work().former = member.work().fresh = std::nullopt;

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "model/failure.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::consensus::membership {
@@ -28,7 +29,7 @@ std::uint64_t parse_hex(const json::value& value) {
   const auto& text = value.as_string();
   std::size_t used = 0;
   const auto id = std::stoull(std::string(text), &used, 16);
-  if (used != text.size()) throw std::invalid_argument("not a number");
+  if (used != text.size()) throw model::Failure("not a number");
   return id;
 }
 
@@ -60,7 +61,7 @@ Standing standing_of(std::string_view text) {
   for (const auto standing : {Standing::kFresh, Standing::kPromised, Standing::kMember}) {
     if (text == to_string(standing)) return standing;
   }
-  throw std::invalid_argument("unknown standing");
+  throw model::Failure("unknown standing");
 }
 
 std::string what_to_do(const std::string& directory) {

@@ -77,7 +77,7 @@ int run_backup_setup(Context& context, Words words) {
       .parse(std::move(words));
   if (!repository && !more.empty()) arguments.fail("--option needs --repo");
   const auto place = repository ? std::optional(setup::Repository{*repository, more}) : std::nullopt;
-  if (place) value_of(setup::repository_options(*place, context.environment()));
+  if (place) must(setup::repository_options(*place, context.environment()));
   const std::string cluster = context.cluster_name(std::nullopt);
   if (!stanza) stanza = backup_settings(context).stanza;
   if (stanza->empty()) stanza = cluster;

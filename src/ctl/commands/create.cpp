@@ -155,7 +155,7 @@ CreateOptions read_options(Context& context, Words words) {
                       target.name.value_or(""), target.timeline.value_or(""), target.backup.value_or("")},
                 "\n"));
   options.place = options.node.place(arguments);
-  if (vip) options.vip = value_of(host::place_virtual_ip(*vip));
+  if (vip) options.vip = must(host::place_virtual_ip(*vip));
   return options;
 }
 
@@ -176,11 +176,11 @@ void try_language(const setup::Place& place, const boost::json::array& options) 
 }
 
 setup::Credentials make_credentials(const setup::Place& place, const std::string& vip) {
-  const auto authority = value_of(setup::make_authority());
-  const std::string key = value_of(setup::make_key());
+  const auto authority = must(setup::make_authority());
+  const std::string key = must(setup::make_key());
   const auto subject = setup::subject_of(
       place.name, {{place.address}, host::own_names(), place.tls_names, {vip.substr(0, vip.find('/'))}});
-  const std::string certificate = value_of(setup::sign(value_of(setup::make_request(key)), subject, authority));
+  const std::string certificate = must(setup::sign(must(setup::make_request(key)), subject, authority));
   return {.certificate = certificate, .key = key, .authority = authority};
 }
 
@@ -200,7 +200,7 @@ boost::json::array take_over(Context& context, NewNode& node, const Adoption& fo
     former.finish(store);
     return commands;
   } catch (const Failure& failure) {
-    throw Failure{failure.text + "\n" + way_back};
+    throw Failure{std::string(failure.what()) + "\n" + way_back};
   }
 }
 
@@ -214,7 +214,7 @@ void plan_backups(boost::json::object& configuration, const CreateOptions& optio
 setup::BackupConfiguration backup_configuration(Context& context, const CreateOptions& options,
                                                 const setup::Place& place) {
   return {options.stanza,
-          value_of(setup::repository_options(options.repository.value(), context.environment())),
+          must(setup::repository_options(options.repository.value(), context.environment())),
           {{"pg1-path", place.data_dir}}};
 }
 
@@ -230,7 +230,7 @@ void open_repository(Context& context, const CreateOptions& options, setup::Plac
 void check_repository(Context& context, const CreateOptions& options, const setup::Place& place,
                       FirstRepository& repository) {
   if (!options.is_drill)
-    value_of(setup::check_backup_file(context.environment(), backup_configuration(context, options, place)));
+    must(setup::check_backup_file(context.environment(), backup_configuration(context, options, place)));
   if (options.from_backup)
     repository.plan(place);
   else
@@ -250,8 +250,8 @@ std::string permit_of(const CreateOptions& options) {
 }
 
 void start_on_recovered_data(Context& context, NewNode& node, const CreateOptions& options) {
-  value_of(host::write_for_service(permit_of(options), options.recovery));
-  const std::string failure = failure_in([&] {
+  must(host::write_for_service(permit_of(options), options.recovery));
+  const std::string failure = failure_of([&] {
     FirstRepository(context.environment(), context.progress(), backup_configuration(context, options, node.place()))
         .adopt(node.place());
     start_and_await_lead(node);
@@ -260,7 +260,7 @@ void start_on_recovered_data(Context& context, NewNode& node, const CreateOption
     throw Failure{fmt::format(
         "{}\nThe recovered data stays in {}. When that is mended, the same command goes on without fetching it again",
         failure, node.place().data_dir)};
-  value_of(host::remove(permit_of(options)));
+  must(host::remove(permit_of(options)));
 }
 
 boost::json::array begin(Context& context, NewNode& node, const CreateOptions& options) {
@@ -274,7 +274,7 @@ boost::json::array begin(Context& context, NewNode& node, const CreateOptions& o
       if (view && (*view)->config && (*view)->leader_member() != nullptr && leads((*view)->leader_member()->data))
         break;
     }
-    const std::string failure = failure_in([&] {
+    const std::string failure = failure_of([&] {
       Console console(context, options.cluster, operations::Lane::kBackups);
       set_up_backups(context, console, options.stanza, options.repository->place, options.repository->more, true);
     });
@@ -361,7 +361,7 @@ int run_create(Context& context, Words words) {
   NewNode(context, options.cluster, place).check_host();
   choose_ports(place, options.node.port.has_value());
   check_ports(setup::first_node(options.cluster, place, {}));
-  if (!options.vip.empty()) value_of(host::require_unused(options.vip));
+  if (!options.vip.empty()) must(host::require_unused(options.vip));
   if (!options.from) install_missing_postgresql(context, place);
   std::optional<Adoption> former;
   if (options.from) former.emplace(context, *options.from, options.may_empty_unlogged).describe(place);
@@ -372,7 +372,7 @@ int run_create(Context& context, Words words) {
   if (!former) vacancy.emplace(place, true, options.from_backup ? setup::kRecoveredData : "");
   check_store(options.cluster);
   NewNode node(context, options.cluster, place);
-  auto configuration = setup::first_node(options.cluster, place, value_of(setup::make_passwords()),
+  auto configuration = setup::first_node(options.cluster, place, must(setup::make_passwords()),
                                          options.pace.value_or(setup::Pace::kCalm));
   if (options.language) {
     const boost::json::array initdb = setup::initdb_options(*options.language);
@@ -386,7 +386,7 @@ int run_create(Context& context, Words words) {
   if (former) configuration = former->configuration(std::move(configuration));
   if (!options.vip.empty()) configuration.at("matriarch").as_object()["vip"] = options.vip;
   if (options.repository) plan_backups(configuration, options, place);
-  value_of(setup::check_options_in(configuration));
+  must(setup::check_options_in(configuration));
   if (repository) check_repository(context, options, place, *repository);
   if (former) former->tell();
   if (vacancy && context.is_dry_run()) vacancy->tell(context);
@@ -399,7 +399,7 @@ int run_create(Context& context, Words words) {
   if (vacancy) vacancy->clear(node);
   if (options.from_backup) repository.value().recover(place, configuration, options.pace.has_value());
   if (options.repository && !options.is_drill)
-    value_of(setup::write_backup_file(context.environment(), backup_configuration(context, options, place)));
+    must(setup::write_backup_file(context.environment(), backup_configuration(context, options, place)));
   repository.reset();
   node.write(configuration, credentials);
   if (former) former->check(node.files().configuration);

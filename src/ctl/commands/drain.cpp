@@ -46,7 +46,7 @@ class Drain : HostTurn {
     try {
       await([this](const Facts& seen) { return hand_over(seen); });
     } catch (const Failure&) {
-      if (had.empty()) say(failure_in([this] { end(); }));
+      if (had.empty()) say(failure_of([this] { end(); }));
       throw;
     }
     tally_.details["may_go_down"] = true;

@@ -393,7 +393,7 @@ void deliver(Context& context, const GenerateOptions& options, const std::string
   if (options.output) {
     is_new = routers::text_of_file(*options.output) != text;
     if (is_new && !context.is_dry_run()) {
-      value_of(routers::replace_file(*options.output, text, mode));
+      must(routers::replace_file(*options.output, text, mode));
       if (const auto told = options.reload ? reload_by_shell(options.reload)() : model::Result<void>(); !told)
         throw Failure{fmt::format("{} is written, but {}", *options.output, told.error())};
     }
@@ -459,14 +459,14 @@ int run_generate(Context& context, Words words) {
   ClusterMonitor monitor(world, members_for(context, options, row.program), forget_after, options.router.value_or(""));
   require_guard(options, monitor);
   if (options.follow && !context.is_dry_run()) {
-    if (row.program == Program::kDirect) value_of(routers::try_ending_a_connection(context.io()));
+    if (row.program == Program::kDirect) must(routers::try_ending_a_connection(context.io()));
     routers::Following what = following(options, row, port);
     what.render = render;
     routers::follow(world, what, monitor);
   }
   const Learnt learnt{
       .duties = {.has_sessions = options.pool != "transaction", .resets_transactions = options.pool == "transaction"}};
-  deliver(context, options, value_of(render(monitor, learnt)), 0644);
+  deliver(context, options, must(render(monitor, learnt)), 0644);
   return 0;
 }
 

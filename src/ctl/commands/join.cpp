@@ -82,7 +82,7 @@ boost::json::array installed_versions(const setup::Place& place) {
 setup::Place place_in(const boost::json::object& configuration) {
   const auto& postgresql = model::object_at(configuration, "postgresql");
   const auto address = settings::parse_host_port(model::text_at(postgresql, "connect_address"), 5432);
-  return {.data_dir = value_of(setup::read_directory(model::text_at(postgresql, "data_dir"))),
+  return {.data_dir = must(setup::read_directory(model::text_at(postgresql, "data_dir"))),
           .port = address ? address->port : std::uint16_t{5432}};
 }
 
@@ -265,7 +265,7 @@ int run_join(Context& context, Words words) {
     throw Failure{fmt::format("--address {} does not lead other hosts to this one, which has {}", place.address,
                               fmt::join(host::own_addresses(), ", "))};
   if (!is_witness) install_missing_postgresql(context, place);
-  const std::string key = value_of(setup::make_key());
+  const std::string key = must(setup::make_key());
   boost::json::object guest{
       {"token", setup::to_token(invitation)},
       {"name", place.name},
@@ -275,7 +275,7 @@ int run_join(Context& context, Words words) {
       {"data_dir", place.data_dir},
       {"bin_dir", place.bin_dir},
       {"postgresql", installed_versions(place)},
-      {"request", value_of(setup::make_request(key))},
+      {"request", must(setup::make_request(key))},
       {"witness", is_witness},
       {"second_site", is_second_site},
       {"dry_run", true}};
@@ -310,11 +310,11 @@ int run_join(Context& context, Words words) {
     return configuration;
   };
   const auto proposed = configuration_in(shown);
-  value_of(setup::check_options_in(proposed));
+  must(setup::check_options_in(proposed));
   if (!without_vip.empty())
     fmt::print(context.streams().err, "Warning: this node leads without the virtual IP: {}\n", without_vip);
   place.tls_names.push_back(model::text_at(shown, "tls_names"));
-  place.tls_names = value_of(setup::parse_tls_names(place.tls_names));
+  place.tls_names = must(setup::parse_tls_names(place.tls_names));
   NewNode node(context, cluster, place);
   node.check_host();
   check_ports(proposed);
@@ -409,8 +409,8 @@ void remove_archive_slot(Context& context, const std::string& data_dir) {
 // A server that `create --from` took over goes on as before it. Returns whose it is then, or nothing.
 std::string give_server_back(const model::Settings& settings) {
   const auto debian = host::debian_cluster_on(settings.postgresql.data_dir);
-  if (debian) return value_of(host::give_server_back(*debian)) ? "Debian's scripts" : "";
-  return value_of(host::give_back_to_unit(settings.postgresql.data_dir));
+  if (debian) return must(host::give_server_back(*debian)) ? "Debian's scripts" : "";
+  return must(host::give_back_to_unit(settings.postgresql.data_dir));
 }
 
 }  // namespace
@@ -462,7 +462,7 @@ int run_leave(Context& context, Words words) {
   }
   if (cluster && !is_last) hand_over_first(context, **cluster);
   if (cluster && !is_last && settings.uses_embedded_store()) give_up_vote(context, force);
-  value_of(host::systemctl({"disable", "--now", host::service_of(settings.scope)}));
+  must(host::systemctl({"disable", "--now", host::service_of(settings.scope)}));
   if (cluster && !is_last && !settings.uses_embedded_store()) mark_as_removed(context, settings.name.text);
   host::remove_node(settings);
   if (!is_witness) remove_archive_slot(context, settings.postgresql.data_dir);

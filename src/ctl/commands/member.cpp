@@ -85,7 +85,7 @@ void end_maintenance(Context& context, const std::string& cluster_name, const mo
   boost::json::object document = cluster->configuration();
   if (!model::object_at(model::object_at(document, "matriarch"), "maintenance").contains(name.text)) return;
   model::merge_patch(document, maintenance_patch(*cluster, name.text, std::nullopt));
-  const std::string failure = failure_in([&] { write_configuration(context, cluster_name, *cluster, document); });
+  const std::string failure = failure_of([&] { write_configuration(context, cluster_name, *cluster, document); });
   if (!failure.empty())
     fmt::print(context.streams().err, "Warning: {}. End its maintenance: {} maintenance {} off\n", failure,
                context.invocation(), name);

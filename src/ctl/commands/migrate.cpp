@@ -34,7 +34,7 @@ using host::PatroniUnit;
 // Finds Patroni's unit and enters its working directory, so that relative paths mean what they mean to the service.
 PatroniUnit enter_unit(Context& context, const std::optional<std::string>& wanted) {
   require_root(context.command());
-  std::vector<PatroniUnit> units = value_of(host::patroni_units());
+  std::vector<PatroniUnit> units = must(host::patroni_units());
   std::vector<std::string> names;
   std::ranges::transform(units, std::back_inserter(names), &PatroniUnit::name);
   if (wanted)
@@ -110,7 +110,7 @@ class Migration : HostTurn {
     say_on_interrupt("Repeat this command to go on: other hosts may be waiting for it.\n");
     if (!is_done && unit_.runs != Runs::kNothing) make_ready();
     if (!is_done) switch_program();
-    if (is_done && to_ == Software::kPatroni) value_of(host::remove_drop_in(unit_));
+    if (is_done && to_ == Software::kPatroni) must(host::remove_drop_in(unit_));
     await(fmt::format("{} does not work under {} yet. See `journalctl -u {}`; then repeat this command{}", name_,
                       to_text(to_), unit_.name, to_ == Software::kMatriarch ? ", or run `matriarch migrate back`" : ""),
           [this](const Facts& seen) { return why_not_arrived(seen); });
@@ -138,7 +138,7 @@ class Migration : HostTurn {
       const auto switched = host::switch_to_own_unit(unit_, context_.settings(), file_without_patroni(unit_));
       if (!switched) give_up(switched.error(), Software::kMatriarch);
     }
-    if (!unit_.name.empty()) value_of(host::retire(unit_, cluster_));
+    if (!unit_.name.empty()) must(host::retire(unit_, cluster_));
     await(fmt::format("{} does not work yet. See `journalctl -u {}`; then repeat this command", name_, service),
           [this](const Facts& seen) { return why_not_arrived(seen); });
     give_login();
@@ -223,7 +223,7 @@ class Migration : HostTurn {
       if (host::has_ended(unit_)) return "it has ended";
       if (!wait.again()) return "it does not answer";
     }
-    value_of(host::remove_drop_in(unit_));
+    must(host::remove_drop_in(unit_));
     return {};
   }
 

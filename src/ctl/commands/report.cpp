@@ -42,8 +42,6 @@ bool try_part(ReportArchive& archive, const std::string& name, const std::functi
   try {
     gather_part();
     return true;
-  } catch (const Failure& failure) {
-    archive.note_missing(name, failure.text);
   } catch (const UsageError& error) {
     archive.note_missing(name, error.text);
   } catch (const std::exception& error) {

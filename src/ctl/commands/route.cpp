@@ -141,7 +141,7 @@ void check_new_virtual_ip(const boost::json::object& wanted, const std::map<std:
     if (!its.empty() && its != host && host::place_virtual_ip(its))
       throw Failure{fmt::format("{} has the virtual IP {} in this network: take the same", name, its)};
   }
-  if (!is_leaders) value_of(host::require_unused(wanted));
+  if (!is_leaders) must(host::require_unused(wanted));
 }
 
 // The drop-in is written last and removed last, so that a command which was broken off still knows of the restart.
@@ -157,11 +157,11 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
   context.load(files.configuration);
   if (context.settings().postgresql.data_dir.empty()) throw Failure{"a witness never leads, and needs no virtual IP"};
   boost::json::object wanted;
-  if (!options.removes) wanted = value_of(host::place_virtual_ip(options.words[1], options.interface.value_or("")));
+  if (!options.removes) wanted = must(host::place_virtual_ip(options.words[1], options.interface.value_or("")));
   const std::string address = model::text_at(wanted, "address");
   std::string host = without_prefix(address);
   const auto has = model::object_at(model::object_at(context.local_configuration().raw, "matriarch"), "vip");
-  const bool lacks_rights = !options.removes && value_of(host::runs_with_network_rights(cluster)) == false;
+  const bool lacks_rights = !options.removes && must(host::runs_with_network_rights(cluster)) == false;
   if (has == wanted && host::has_virtual_ip_drop_in(cluster) != options.removes && !lacks_rights) return host;
   if (!options.removes && !has.empty() && model::text_at(has, "address") != address)
     throw Failure{
@@ -179,9 +179,9 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
     changes.make("write matriarch.vip in " + files.configuration, [&] {
       const auto before =
           system::read_file(files.configuration, 1 << 20).transform_error(&system::SystemError::message);
-      const auto text = setup::with_own_section(value_of(before), "vip", wanted);
+      const auto text = setup::with_own_section(must(before), "vip", wanted);
       if (!text) throw Failure{fmt::format("matriarch.vip cannot be changed line by line in {}", files.configuration)};
-      value_of(host::write_for_service(files.configuration, *text));
+      must(host::write_for_service(files.configuration, *text));
       context.load(files.configuration);
     });
   }
@@ -190,9 +190,9 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
   const bool leads = view->is_led_by(context.settings().name);
   changes.make(fmt::format("restart {}{}", host::service_of(cluster), leads ? ", which hands the primary over" : ""),
                [&] {
-                 value_of(host::set_virtual_ip_drop_in(cluster, !options.removes));
-                 value_of(host::reload_units());
-                 value_of(host::systemctl({"restart", host::service_of(cluster)}));
+                 must(host::set_virtual_ip_drop_in(cluster, !options.removes));
+                 must(host::reload_units());
+                 must(host::systemctl({"restart", host::service_of(cluster)}));
                  NewNode(context, cluster, {.name = context.settings().name.text}).follow(streams_or_leads);
                });
   Words left;

@@ -36,7 +36,7 @@ operations::Unwritten next_section(Context& context, const MoveOptions& options,
       throw Failure{fmt::format("the files have the new section already, with another `{}`: {}", std::string(key),
                                 has_begun ? "give --rollback, and begin again" : "change it there")};
   }
-  operations::Unwritten next{.secret = value_of(setup::make_password()),
+  operations::Unwritten next{.secret = must(setup::make_password()),
                              .options = options.set,
                              .has_own_next_store = !own.other.empty(),
                              .allow_plain_http = options.allow_plain_http};

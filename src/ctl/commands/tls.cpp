@@ -83,7 +83,7 @@ void require_that_nothing_else_needs(const std::string& keyfile, const model::Se
     throw Failure{fmt::format(
         "ALTER SYSTEM has set {0}, so PostgreSQL may need the old key. First run there: ALTER SYSTEM RESET {0}", name)};
   for (const auto& one : setup::certificates_in(settings)) {
-    if (one.keyfile == keyfile && !value_of(setup::is_ours(one, settings, authority)))
+    if (one.keyfile == keyfile && !must(setup::is_ours(one, settings, authority)))
       throw Failure{fmt::format("your own certificate {} needs the key in {}: give it a copy of that file first",
                                 one.certfile, keyfile)};
   }
@@ -113,20 +113,20 @@ void renew_certificates(Context& context, const Words& added, bool makes_new_key
     throw Failure{
         "this node has no authority of its own (matriarch.authority_keyfile): replace the files that `matriarch tls "
         "status` names. They are read by themselves"};
-  const setup::Authority authority = value_of(setup::read_authority(settings));
-  auto shared = value_of(setup::read_tls_names(settings.authority_keyfile));
+  const setup::Authority authority = must(setup::read_authority(settings));
+  auto shared = must(setup::read_tls_names(settings.authority_keyfile));
   shared.insert(shared.end(), added.begin(), added.end());
-  shared = value_of(setup::parse_tls_names(shared));
+  shared = must(setup::parse_tls_names(shared));
   setup::TlsNames addresses{settings.restapi.connect_address.host, settings.postgresql.connect_address.host};
   if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store))
     addresses.push_back(embedded->advertise.host);
   const auto subject =
       setup::subject_of(settings.name.text, {addresses, host::own_names(), shared, setup::ways_to_primary(settings)});
-  const std::string new_key = makes_new_key ? value_of(setup::make_key()) : "";
+  const std::string new_key = makes_new_key ? must(setup::make_key()) : "";
   std::map<std::string, std::string> renewed;
   std::set<std::string> replaced_keys;
   for (const auto& one : setup::certificates_in(settings)) {
-    if (!value_of(setup::is_ours(one, settings, authority))) {
+    if (!must(setup::is_ours(one, settings, authority))) {
       fmt::print(context.progress(), "{} keeps {}, which is a file of your own\n", one.what, one.certfile);
       continue;
     }
@@ -134,9 +134,9 @@ void renew_certificates(Context& context, const Words& added, bool makes_new_key
       require_that_nothing_else_needs(one.keyfile, settings, authority);
       replaced_keys.insert(one.keyfile);
     }
-    const auto request = setup::make_request(makes_new_key ? new_key : value_of(setup::read_pem(one.keyfile)));
+    const auto request = setup::make_request(makes_new_key ? new_key : must(setup::read_pem(one.keyfile)));
     if (!request) throw Failure{fmt::format("{}: {}. `tls renew --new-key` replaces it", one.keyfile, request.error())};
-    renewed[one.certfile] = value_of(setup::sign(*request, subject, authority));
+    renewed[one.certfile] = must(setup::sign(*request, subject, authority));
   }
   for (const auto& [file, certificate] : renewed) name_dropped_hosts(context, file, certificate);
   if (context.is_dry_run()) {
@@ -146,11 +146,11 @@ void renew_certificates(Context& context, const Words& added, bool makes_new_key
                  fmt::join(setup::hosts_in(certificate), ", "));
     return;
   }
-  value_of(setup::write_tls_names(settings.authority_keyfile, shared));
+  must(setup::write_tls_names(settings.authority_keyfile, shared));
   // The keys first: if this is interrupted, another renewal signs them.
-  for (const auto& file : replaced_keys) value_of(host::write_for_service(file, new_key));
+  for (const auto& file : replaced_keys) must(host::write_for_service(file, new_key));
   for (const auto& [file, certificate] : renewed)
-    value_of(host::write_for_service(file, certificate + authority.certificate));
+    must(host::write_for_service(file, certificate + authority.certificate));
   tell_postgresql(settings.postgresql.data_dir);
 }
 

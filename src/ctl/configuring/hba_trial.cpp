@@ -99,7 +99,7 @@ void take_configuration_back(Context& context, const std::string& cluster_name, 
         "PostgreSQL refuses the new pg_hba.conf, and somebody has changed the configuration since: take the line out "
         "yourself, before any restart"};
   const std::string why =
-      failure_in([&] { write_configuration(context, cluster_name, *now, before.config->document); });
+      failure_of([&] { write_configuration(context, cluster_name, *now, before.config->document); });
   if (!why.empty())
     throw Failure{"PostgreSQL refuses the new pg_hba.conf: take the line out yourself, before any restart\n" + why};
 }

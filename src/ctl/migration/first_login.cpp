@@ -19,7 +19,7 @@ FirstLogin::FirstLogin(Context& context, Tally& tally, std::string cluster, mode
     : HostTurn(context, tally, std::move(cluster)), patience_(patience) {
   const model::RestSettings& own = context.settings().restapi;
   login_.username = own.username.empty() ? "operator" : own.username;
-  login_.password = own.username.empty() ? value_of(setup::make_password()) : own.password;
+  login_.password = own.username.empty() ? must(setup::make_password()) : own.password;
 }
 
 CallResult FirstLogin::ask(const MemberFacts& member, bool only_looks) {

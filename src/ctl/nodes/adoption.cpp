@@ -20,7 +20,7 @@ namespace {
 Adoption::Owner owner_of_server(const std::string& data_dir) {
   if (auto found = host::debian_cluster_on(data_dir)) return std::move(*found);
   std::error_code error;
-  for (auto& unit : ctl::value_of(host::server_units())) {
+  for (auto& unit : must(host::server_units())) {
     if (std::filesystem::equivalent(unit.data_dir, data_dir, error)) return std::move(unit);
   }
   const std::string what = std::filesystem::exists(data_dir, error)
@@ -81,7 +81,7 @@ Adoption::Adoption(Context& context, const std::string& data_dir, bool may_empty
     : context_(context),
       owner_(owner_of_server(data_dir)),
       data_dir_(std::visit([](const auto& owner) { return owner.data_dir; }, owner_)),
-      server_(value_of(context.local_servers().describe(data_dir_))) {
+      server_(must(context.local_servers().describe(data_dir_))) {
   if (server_.is_standby)
     throw Failure{fmt::format("the server on {} is a standby: run this where its primary is", data_dir_)};
   std::visit([](const auto& owner) { refuse_variables(owner); }, owner_);
@@ -105,12 +105,12 @@ void Adoption::describe(setup::Place& place) const {
 }
 
 boost::json::object Adoption::configuration(boost::json::object first_node) const {
-  return value_of(setup::taking_over(std::move(first_node), server_));
+  return must(setup::taking_over(std::move(first_node), server_));
 }
 
 void Adoption::tell() const {
   for (const auto& change : setup::changes_for(server_)) fmt::print(context_.progress(), "# {}\n", change);
-  for (host::UnitProperties& unit : value_of(host::properties_of(unit_of_server(owner_), "DropInPaths"))) {
+  for (host::UnitProperties& unit : must(host::properties_of(unit_of_server(owner_), "DropInPaths"))) {
     std::istringstream files(unit["DropInPaths"]);
     for (std::string file; files >> file;) {
       if (file.starts_with(host::kOwnUnits))
@@ -127,7 +127,7 @@ void Adoption::make_users(const boost::json::object& configuration) const {
   agents.superuser = user_in(configuration, "superuser");
   agents.replication = user_in(configuration, "replication");
   agents.rewind = user_in(configuration, "rewind");
-  value_of(context_.local_servers().make_users(data_dir_, agents));
+  must(context_.local_servers().make_users(data_dir_, agents));
 }
 
 void Adoption::check(const std::string& file) const {
@@ -141,11 +141,11 @@ void Adoption::check(const std::string& file) const {
 }
 
 void Adoption::replace_server(const std::string& store_directory, const std::function<void()>& start_node) const {
-  value_of(host::write_for_service(setup::founding_permit(store_directory), ""));
+  must(host::write_for_service(setup::founding_permit(store_directory), ""));
   const Undisturbed undisturbed;
-  value_of(std::visit([](const auto& owner) { return host::take_server(owner); }, owner_));
+  must(std::visit([](const auto& owner) { return host::take_server(owner); }, owner_));
   start_node();
-  if (const auto* debian = std::get_if<host::DebianCluster>(&owner_)) value_of(host::keep_server_off(*debian));
+  if (const auto* debian = std::get_if<host::DebianCluster>(&owner_)) must(host::keep_server_off(*debian));
 }
 
 void Adoption::finish(const std::string& store_directory) const {

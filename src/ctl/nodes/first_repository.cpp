@@ -69,12 +69,12 @@ FirstRepository::FirstRepository(settings::Environment environment, std::ostream
       stanza_(configuration.stanza),
       directory_((is_root() ? "/run/matriarch-create-" : "/run/matriarch/create-") + random_id()) {
   configuration.server = {{"pg1-path", directory_}};
-  write("pgbackrest.conf", value_of(setup::text_of(configuration)));
+  write("pgbackrest.conf", must(setup::text_of(configuration)));
 }
 
 std::string FirstRepository::write(const std::string& name, const std::string& text) const {
   std::string file = directory_ + "/" + name;
-  if (is_root()) return value_of(host::write_for_service(file, text)), file;
+  if (is_root()) return must(host::write_for_service(file, text)), file;
   const auto written =
       system::make_private_directory(directory_).and_then([&] { return system::write_atomically(file, text); });
   if (!written) throw Failure{written.error().message()};
@@ -184,7 +184,7 @@ void FirstRepository::recover(const setup::Place& place, json::object& configura
   // Everybody can read a command line.
   aim_["file_of_logins"] = write("logins.json", json::serialize(configuration.at("postgresql").at("authentication")));
   json::object recovered;
-  if (const std::string failure = failure_in([&] { recovered = run("recover", place); }); !failure.empty())
+  if (const std::string failure = failure_of([&] { recovered = run("recover", place); }); !failure.empty())
     throw Failure{fmt::format("{}\nWhat was fetched stays in {}/{}, and the same command uses it again", failure,
                               place.data_dir, setup::kRecoveredData)};
   json::object& inherited = recovered.at("configuration").as_object();

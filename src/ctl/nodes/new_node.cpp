@@ -160,16 +160,15 @@ void NewNode::show(const boost::json::object& configuration) {
 
 void NewNode::write(const boost::json::object& configuration, const setup::Credentials& credentials) {
   const std::string data_dir = model::text_at(model::object_at(configuration, "postgresql"), "data_dir");
-  value_of(host::fit_service(cluster_, data_dir));
-  if (model::object_at(configuration, "matriarch").contains("vip"))
-    value_of(host::set_virtual_ip_drop_in(cluster_, true));
+  must(host::fit_service(cluster_, data_dir));
+  if (model::object_at(configuration, "matriarch").contains("vip")) must(host::set_virtual_ip_drop_in(cluster_, true));
   for (const auto& [path, content] : setup::credential_files(configuration, credentials))
-    value_of(host::write_for_service(path, content));
+    must(host::write_for_service(path, content));
   if (const auto keyfile = model::text_at(model::object_at(configuration, "matriarch"), "authority_keyfile");
       !keyfile.empty())
-    value_of(setup::write_tls_names(keyfile, place_.tls_names));
+    must(setup::write_tls_names(keyfile, place_.tls_names));
   // Last: with it the host has a node.
-  value_of(host::write_for_service(files_.configuration, settings::to_yaml(configuration)));
+  must(host::write_for_service(files_.configuration, settings::to_yaml(configuration)));
   say(fmt::format("{} is written, and certificates beside it", files_.configuration));
   if (const auto nodes = host::existing_nodes(); nodes.size() > 1)
     say(fmt::format("from now on, each command on this host needs -c {}", fmt::join(nodes, " or -c ")));

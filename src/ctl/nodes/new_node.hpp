@@ -89,10 +89,4 @@ void check_store(const std::string& cluster);
 // Throws Failure unless this is root: such a command writes to /etc and controls a service.
 void require_root(const std::string& command);
 
-template <typename T>
-T value_of(model::Result<T> result) {
-  if (!result) throw Failure{result.error()};
-  if constexpr (!std::is_void_v<T>) return std::move(*result);
-}
-
 }  // namespace matriarch::ctl

@@ -37,7 +37,7 @@ RepeatedNode::RepeatedNode(Context& context, std::string file, const NodeOptions
   if (options.data_dir) require_same("--data-dir", place_.data_dir, postgresql.data_dir);
   if (options.bin_dir) require_same("--bin-dir", place_.bin_dir, postgresql.bin_dir);
   for (const std::string& name : place_.tls_names) {
-    if (std::ranges::count(value_of(setup::read_tls_names(settings.authority_keyfile)), name) == 0)
+    if (std::ranges::count(must(setup::read_tls_names(settings.authority_keyfile)), name) == 0)
       throw Failure{
           fmt::format("this host has a node already, without the name {0}. To add it: {1} tls renew --tls-name {0}",
                       name, context.program())};
@@ -56,7 +56,7 @@ void RepeatedNode::require_cluster(const std::string& wanted, const std::string&
   try {
     require_same("its cluster", wanted, present);
   } catch (const Failure& failure) {
-    throw Failure{failure.text + ". To have a node of each cluster here, add --beside"};
+    throw Failure{std::string(failure.what()) + ". To have a node of each cluster here, add --beside"};
   }
 }
 

@@ -15,7 +15,7 @@ namespace matriarch::ctl {
 namespace {
 
 Failure held_by(const host::DebianCluster& cluster, const std::string& what, bool may_take_over) {
-  return {fmt::format(
+  return Failure{fmt::format(
       "{0}: Debian's cluster {1}/{2} has it, and may be in use. {3}To remove it with its data: pg_dropcluster --stop "
       "{1} {2}. To "
       "leave it: choose --port and --data-dir",
@@ -26,7 +26,7 @@ Failure held_by(const host::DebianCluster& cluster, const std::string& what, boo
 
 // No rpm makes or starts a server by itself, so each is somebody's. One that is only enabled starts at the next boot.
 void check_server_units(const setup::Place& place, bool may_take_over) {
-  for (const auto& unit : value_of(host::server_units())) {
+  for (const auto& unit : must(host::server_units())) {
     std::error_code error;
     const bool has_data = !unit.version.empty();
     const bool holds_directory =
@@ -78,14 +78,14 @@ void Vacancy::tell(Context& context) const {
 
 void Vacancy::clear(NewNode& node) const {
   for (const auto& [cluster, name] : unused_) {
-    value_of(host::set_aside(cluster, name));
+    must(host::set_aside(cluster, name));
     node.say(
         fmt::format("Debian's empty cluster {0}/{1} is stopped and set aside. To remove it: pg_dropcluster {0} {2}",
                     cluster.version, cluster.name, name));
   }
-  value_of(host::prepare_data_directory(data_dir_));
+  must(host::prepare_data_directory(data_dir_));
   if (!host::has_rpm_layout()) return;
-  for (const auto& unit : value_of(host::keep_units_off(data_dir_)))
+  for (const auto& unit : must(host::keep_units_off(data_dir_)))
     node.say(fmt::format("{0} would run the same data, and is kept from starting. See: systemctl cat {0}", unit));
 }
 

@@ -33,8 +33,8 @@ void CommandServices::run(asio::awaitable<void> work) {
   }
   try {
     if (ended->value()) std::rethrow_exception(ended->value());
-  } catch (const operations::Failed& failure) {
-    throw Failure{in_words(failure.what())};
+  } catch (const Failure& failure) {
+    throw Failure{in_words(failure.what()), failure.exit_code};
   }
 }
 
@@ -75,7 +75,7 @@ CommandServices::InStore<void> CommandServices::write_ledger(model::Ledger::Kind
 CommandServices::InStore<void> CommandServices::write_config(operations::View over, boost::json::object document) {
   std::string failure;
   std::function<void()> work = [&] {
-    failure = failure_in([&] { write_configuration(context_, cluster_, *over, document); });
+    failure = failure_of([&] { write_configuration(context_, cluster_, *over, document); });
   };
   co_await between_handlers(std::move(work));
   if (failure.empty()) co_return ports::StoreResult<void>();
@@ -92,7 +92,7 @@ model::Result<ports::Store*> CommandServices::next_store() {
   try {
     return &context_.next_store();
   } catch (const Failure& failure) {
-    return std::unexpected(failure.text);
+    return std::unexpected(failure.what());
   }
 }
 

@@ -61,8 +61,8 @@ std::optional<Operation> Console::find(const std::string& name) {
 void Console::require_free_lane() {
   try {
     operations::require_free_lane(*context_.read(cluster_), context_.wall_now());
-  } catch (const operations::Failed& failure) {
-    throw Failure{in_words(failure.what())};
+  } catch (const Failure& failure) {
+    throw Failure{in_words(failure.what()), failure.exit_code};
   }
 }
 
@@ -119,8 +119,8 @@ int Console::plan(const Operation& found, const operations::Word& word) {
     planned.is_dry_run = true;
     planned.lease.runner.clear();
     return exit_code(check(std::move(planned)));
-  } catch (const operations::Failed& failure) {
-    throw Failure{in_words(failure.what())};
+  } catch (const Failure& failure) {
+    throw Failure{in_words(failure.what()), failure.exit_code};
   }
 }
 

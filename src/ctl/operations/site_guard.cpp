@@ -41,7 +41,7 @@ bool other_site_says_it_leads(Context& context, const model::OtherSite& other) {
   return std::ranges::any_of(views_of(context, other), [&](const CallResult& answer) {
     try {
       return model::site_leads(operations::read_other_site(object_in(answer), other).configuration());
-    } catch (const operations::Failed&) {
+    } catch (const Failure&) {
       return false;
     }
   });
@@ -53,7 +53,7 @@ bool is_forgotten_by(Context& context, const model::OtherSite& other) {
   return std::ranges::any_of(views_of(context, other), [&](const CallResult& answer) {
     try {
       operations::read_other_site(object_in(answer), other);
-    } catch (const operations::Failed& failure) {
+    } catch (const Failure& failure) {
       return dynamic_cast<const operations::Forgotten*>(&failure) != nullptr;
     }
     return false;
@@ -124,7 +124,7 @@ void SiteGuard::tell_own_commits() {
   const MemberSteps steps = on_leader();
   const operations::OwnCommitsOrder order{other_, !context_.is_dry_run()};
   std::string text;
-  const std::string failure = failure_in([&] {
+  const std::string failure = failure_of([&] {
     const auto told =
         steps.run_on(steps.primary, std::string(operations::step::kFindOwnCommits.name), operations::encode(order));
     text = operations::own_commits_in_words({{steps.primary, operations::decode<operations::OwnCommits>(told)}});

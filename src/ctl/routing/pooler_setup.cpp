@@ -56,7 +56,7 @@ constexpr const char* kOfPoolerUnit = "ExecReload=/bin/kill -HUP $MAINPID\nKillS
 
 // "PgBouncer 1.18.0" is 118.
 int pooler_version(const std::string& program) {
-  std::istringstream said(value_of(host::output_of({program, "--version"})));
+  std::istringstream said(must(host::output_of({program, "--version"})));
   std::string name;
   int major = 0, minor = 0;
   char dot = 0;
@@ -89,7 +89,7 @@ std::string setting_of_site(const RouterService& service, const std::string& nam
 
 // A password that this host has already is kept, for other poolers and members may have it too.
 std::string kept_or_new(const std::string& password) {
-  return password.empty() ? value_of(setup::make_password()) : password;
+  return password.empty() ? must(setup::make_password()) : password;
 }
 
 // What follows the first certificate in such a file.
@@ -163,7 +163,7 @@ Words members_without_guard(const MemberSteps& members) {
   Words names;
   for (const auto& member : members.api_urls) {
     json::object told;
-    const std::string failure = failure_in([&] { told = members.run_on(member.first, "describe-for-routers", {}); });
+    const std::string failure = failure_of([&] { told = members.run_on(member.first, "describe-for-routers", {}); });
     if (!model::flag_at(told, "guards_pools"))
       names.push_back(failure.empty() ? member.first : fmt::format("{} ({})", member.first, failure));
   }
@@ -220,14 +220,14 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
   const routers::OwnLogins kept = routers::own_logins_in(service.read("users"));
   // After a renewal of the secrets a copy of this host's files must be of no use.
   const std::string password = kept_or_new(has_new_authority ? "" : kept.role.password);
-  const std::string key = value_of(setup::make_key());
+  const std::string key = must(setup::make_key());
   auto all_names = setup::hosts_in(service.read("server.crt"));  // those of earlier commands stay
   all_names.insert(all_names.end(), names.begin(), names.end());
   json::object asked{{"host", router.host_name()},
                      {"role", router.role()},
                      {"password", password},
                      {"only_looks", true},
-                     {"request", value_of(setup::make_request(key))},
+                     {"request", must(setup::make_request(key))},
                      {"tls_names", fmt::format("{}", fmt::join(all_names, ","))}};
   json::object given = members.run_on(members.primary, "admit-pooler", asked);
   if (model::field_at<int>(given, "edition") < model::kRouterEdition)

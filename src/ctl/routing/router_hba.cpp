@@ -74,7 +74,7 @@ Words clients_kept_out(const Router& router, const model::HbaLines& lines) {
   const auto rules =
       model::admission_by(model::parse_hba(router.is_only_for_its_host() ? Words() : lines), surroundings).rules;
   Words kept_out;
-  const auto connected = value_of(routers::clients_of_port(router.address.port));
+  const auto connected = must(routers::clients_of_port(router.address.port));
   for (const std::string& address : std::set(connected.begin(), connected.end())) {
     const auto client = model::parse_network(address).value_or("");
     const auto rule = std::ranges::find_if(rules, [&](const auto& one) { return client.starts_with(one.network); });

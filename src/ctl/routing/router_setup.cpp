@@ -148,7 +148,7 @@ void choose_address(const RouteOptions& options, const RouterService& service, b
   const bool has_port = router.kind != RouterKind::kDirect;
   if (!is_listed && has_port)
     router.address.port = !router.is_pooler() ? 5000 : router.way() == "pgbouncer" ? 6432 : 6433;
-  if (options.port) router.address.port = value_of(setup::read_port(*options.port));
+  if (options.port) router.address.port = must(setup::read_port(*options.port));
   if (options.listen)
     router.listen = options.listen == "all" || options.listen == "0.0.0.0" ? ""
                     : options.listen == "localhost"                        ? "127.0.0.1"
@@ -172,7 +172,7 @@ void choose_address(const RouteOptions& options, const RouterService& service, b
 void confirm_sessions(Context& context, const RouteOptions& options, const RouterService& service,
                       const Router& router) {
   if (router.pools_transactions()) return;
-  const auto clients = std::ssize(value_of(routers::clients_of_port(router.address.port)));
+  const auto clients = std::ssize(must(routers::clients_of_port(router.address.port)));
   const std::int64_t room = connections_of_server(service);
   fmt::print(
       context.streams().err,
@@ -189,7 +189,7 @@ void start_router(const PoolerSetup& pooler, const RouteOptions& options, bool i
   service.write("name", router.host_name() + "\n");
   switch (router.kind) {
     case RouterKind::kPgbouncer: {
-      const auto names = value_of(setup::parse_tls_names(options.tls_names));
+      const auto names = must(setup::parse_tls_names(options.tls_names));
       const Words own{router.address.host, router.address_for_clients().host};
       const bool has_new_authority = before && !before->authority.empty() && before->authority != router.authority;
       return pooler.set_up(service, program, router, setup::subject_of("", {own, host::own_names(), names}).hosts,
@@ -307,7 +307,7 @@ std::pair<std::string, std::string> route_by_service(Context& context, const Rou
     // A Pod that is replaced is as a service that restarts: a line that was added meanwhile is for `status` to name.
     if (!service.is_in_pod() || !is_listed)
       check();
-    else if (const std::string why = failure_in(check); !why.empty())
+    else if (const std::string why = failure_of(check); !why.empty())
       fmt::print(context.streams().err, "Warning: {}\n", why);
   }
   start_and_list(pooler, options, is_guarded, service, is_listed ? std::optional(before) : std::nullopt, router);

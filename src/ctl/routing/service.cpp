@@ -119,11 +119,11 @@ std::string RouterService::install() {
       if (const auto said = host::install({package, of_ss}); !said && host::installed_program(program).empty())
         throw Failure{fmt::format("{}. Install {}, and run this again", said.error(), package)};
       // Debian has started it with its sample.
-      if (host::has_apt() && package != of_ss) value_of(host::systemctl({"--quiet", "disable", "--now", package}));
+      if (host::has_apt() && package != of_ss) must(host::systemctl({"--quiet", "disable", "--now", package}));
     });
   }
   if (!host::has_system_user(kRouterUser))
-    changes_.make(fmt::format("add the user {}", kRouterUser), [] { value_of(host::add_system_user(kRouterUser)); });
+    changes_.make(fmt::format("add the user {}", kRouterUser), [] { must(host::add_system_user(kRouterUser)); });
   return host::installed_program(program);
 }
 
@@ -141,8 +141,8 @@ bool RouterService::put(const std::string& path, const std::string& text, mode_t
     const fs::path directory = fs::path(path).parent_path();
     std::error_code shown_below;
     if (fs::create_directory(directory, shown_below)) fs::permissions(directory, fs::perms(0755), shown_below);
-    value_of(system::write_atomically(path, text, mode).transform_error(&system::SystemError::message));
-    if ((mode & S_IROTH) == 0 && !is_in_pod()) value_of(host::give_to_group(path, kRouterUser));
+    must(system::write_atomically(path, text, mode).transform_error(&system::SystemError::message));
+    if ((mode & S_IROTH) == 0 && !is_in_pod()) must(host::give_to_group(path, kRouterUser));
   });
   return true;
 }
@@ -164,7 +164,7 @@ std::vector<std::string> RouterService::follower_line(const Units& units, const 
   std::vector<std::string> line;
   if (!authority.empty()) {
     write("api.crt",
-          value_of(system::read_file(authority, kLongestRouterFile).transform_error(&system::SystemError::message)));
+          must(system::read_file(authority, kLongestRouterFile).transform_error(&system::SystemError::message)));
     line = {"/usr/bin/env", fmt::format("PATRONI_CTL_CACERT={}", file("api.crt"))};
   }
   line.push_back(fs::read_symlink("/proc/self/exe"));
@@ -187,8 +187,8 @@ void RouterService::bring_up(const std::string& unit, bool is_outdated) {
   const bool runs = host::is_active(unit);
   if (runs && !is_outdated && host::is_enabled(unit)) return;
   changes_.make(fmt::format("{} {}", runs && is_outdated ? "restart" : "start", unit), [&] {
-    value_of(host::systemctl({"--quiet", "enable", unit}));  // that also reads the units again
-    value_of(host::systemctl({is_outdated ? "restart" : "start", unit}));
+    must(host::systemctl({"--quiet", "enable", unit}));  // that also reads the units again
+    must(host::systemctl({is_outdated ? "restart" : "start", unit}));
   });
 }
 
@@ -226,7 +226,7 @@ void RouterService::run(const Units& units, const model::Router& router) {
                               put_unit(name(), fmt::format("{} for cluster {}", program_, cluster_), units.router,
                                        fmt::format("{}RuntimeDirectory={}\nKillMode=mixed\n", units.of_router, name()));
   // The router is not to start on what the follower before has written.
-  if (has_new_follower && has_new_router && !changes_.is_dry_run()) value_of(host::remove(followed_file()));
+  if (has_new_follower && has_new_router && !changes_.is_dry_run()) must(host::remove(followed_file()));
   bring_up(follower, has_new_follower || has_new_files_);
   for (auto wait = context_.waiting(std::chrono::seconds(20), model::Milliseconds(100));
        !changes_.is_dry_run() && !system::exists(followed_file());) {
@@ -234,7 +234,7 @@ void RouterService::run(const Units& units, const model::Router& router) {
   }
   if (units.router.empty()) return;
   if (has_new_files_ && !has_new_router && host::is_active(name()))
-    changes_.make("reload " + name(), [&] { value_of(host::systemctl({"reload", name()})); });
+    changes_.make("reload " + name(), [&] { must(host::systemctl({"reload", name()})); });
   bring_up(name(), has_new_router);
 }
 
@@ -242,17 +242,17 @@ void RouterService::remove() {
   for (const std::string& unit : {name() + "-follower", name()}) {
     if (!system::exists(unit_file(unit))) continue;
     changes_.make("stop and remove " + unit, [&] {
-      value_of(host::systemctl({"--quiet", "disable", "--now", unit}));
+      must(host::systemctl({"--quiet", "disable", "--now", unit}));
       (void)host::systemctl({"reset-failed", unit});  // its stop times out on open sessions; otherwise this fails
-      value_of(host::remove(unit_file(unit)));
-      value_of(host::reload_units());
+      must(host::remove(unit_file(unit)));
+      must(host::reload_units());
     });
   }
   // Settings of the site's own stay.
   for (const std::string& path :
        {fs::path(followed_file()).parent_path().string(), file("members.json"), file("api.crt"), file("pgbouncer.ini"),
         file("users"), file("server.key"), file("server.crt"), file("authority.crt"), file("name")}) {
-    if (system::exists(path)) changes_.make("remove " + path, [&] { value_of(host::remove(path)); });
+    if (system::exists(path)) changes_.make("remove " + path, [&] { must(host::remove(path)); });
   }
 }
 

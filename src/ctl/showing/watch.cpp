@@ -33,7 +33,7 @@ void Watch::repeat(Context& context, bool clears_screen, const std::function<voi
     try {
       show();
     } catch (const Failure& failure) {
-      fmt::print(context.streams().err, "Error: {}\n", failure.text);
+      fmt::print(context.streams().err, "Error: {}\n", failure.what());
     }
     context.result().flush();
     if (!context.result()) throw Aborted{};  // nobody reads any more

@@ -29,8 +29,8 @@ BOOST_DESCRIBE_STRUCT(DeskBody, (),
 
 namespace {
 
-struct BadRequest : Failed {
-  using Failed::Failed;
+struct BadRequest : Failure {
+  using Failure::Failure;
 };
 
 void require(bool is_so, const std::string& otherwise) {
@@ -75,7 +75,7 @@ DeskBody read_body(const DeskRequest& request) {
             fmt::format(R"("{}" is no key of {}, which takes: {})", key, name, fmt::join(keys, ", ")));
     try {
       decode<DeskBody>({{key, entry.value()}});
-    } catch (const Failed&) {
+    } catch (const Failure&) {
       throw BadRequest(fmt::format(R"("{}" must be {})", key, type_of(encode(DeskBody()).at(key))));
     }
   }
@@ -145,19 +145,19 @@ Answer document(unsigned status, const Operation& operation, std::int64_t from_l
 asio::awaitable<Answer> submit(std::shared_ptr<DriverServices> services, DeskRequest request, DeskBody body) {
   Operation operation = begun(Operation(kind_in(body, *services)), *services);
   const auto view = co_await services->read();
-  if (!view) throw Failed(view.error().what);
+  if (!view) throw Failure(view.error().what);
   if (body.kind == "restore" && !body.member.empty()) require_host_of_restore(**view, body.member);
   operation.actor = request.actor;
   operation.finishes = body.finish;
   operation.is_dry_run = body.dry_run;
-  Follower follower(services, lane_of(operation), [](const std::string&) { throw Failed("a backup is under way"); });
+  Follower follower(services, lane_of(operation), [](const std::string&) { throw Failure("a backup is under way"); });
   co_await follower.submit(operation);
   co_return document(202, operation);
 }
 
 asio::awaitable<Answer> serve(std::shared_ptr<DriverServices> services, DeskRequest request) {
   const DeskBody body = read_body(request);
-  if (request.action != "follow" && !request.why_files_are_closed.empty()) throw Failed(request.why_files_are_closed);
+  if (request.action != "follow" && !request.why_files_are_closed.empty()) throw Failure(request.why_files_are_closed);
   if (request.action == "submit") co_return co_await submit(services, request, body);
   Follower follower(services, body.kind == "backup" ? Lane::kBackups : Lane::kCluster, [](const std::string&) {});
   auto operation = co_await follower.find();
@@ -172,9 +172,9 @@ asio::awaitable<Answer> serve(std::shared_ptr<DriverServices> services, DeskRequ
     co_return document(200, followed, body.from_line);
   }
   if (operation->state == State::kEnded || lane_of(*operation) == Lane::kBackups)
-    throw Failed(operation->name() + " takes no word now");
+    throw Failure(operation->name() + " takes no word now");
   if (!body.kind.empty() && body.kind != operation->name())
-    throw Failed(operation->name() + " is under way, and not " + body.kind);
+    throw Failure(operation->name() + " is under way, and not " + body.kind);
   const std::int64_t said = operation->said;
   const Word word = word_in(request.action, body);
   const Unwritten no_secrets;
@@ -210,7 +210,7 @@ asio::awaitable<Answer> answer_at_desk(std::shared_ptr<DriverServices> services,
     co_return co_await serve(std::move(services), std::move(request));
   } catch (const BadRequest& wrong) {
     co_return Answer{400, wrong.what()};
-  } catch (const Failed& failure) {
+  } catch (const Failure& failure) {
     co_return Answer{409, with_program(failure.what())};
   }
 }

@@ -79,7 +79,7 @@ asio::awaitable<void> Driver::run() {
     const auto view = co_await services_->read();
     if (!view) {
       if (has_record_ && view.error().failure == ports::StoreFailure::kConflict) break;
-      if (!services_->is_agent() && clock.now() > store_seen_at + kPatienceWithStore) throw Failed(view.error().what);
+      if (!services_->is_agent() && clock.now() > store_seen_at + kPatienceWithStore) throw Failure(view.error().what);
       co_await clock.sleep_until(clock.now() + 200ms);
       continue;
     }
@@ -92,7 +92,7 @@ asio::awaitable<void> Driver::run() {
     const bool is_saved = co_await save();
     if (!is_saved) {
       if (!services_->is_agent() && clock.now() > store_seen_at + kPatienceWithStore)
-        throw Failed("the store takes no note of this");
+        throw Failure("the store takes no note of this");
       co_await clock.sleep_until(clock.now() + 50ms);
       continue;
     }
@@ -130,7 +130,7 @@ bool Driver::has_to_let_go() const {
 // Walks the table up to its next order. Returns nothing if this driver has to let go first.
 std::optional<Order> Driver::advance() {
   for (int rows = 0; !has_to_let_go(); ++rows) {
-    if (rows == kMostRowsAtOnce) throw Failed("its table goes round in a circle at " + operation_.row);
+    if (rows == kMostRowsAtOnce) throw Failure("its table goes round in a circle at " + operation_.row);
     reports_.waited = std::chrono::duration_cast<model::Milliseconds>(services_->clock().now() - row_began_at_);
     const Table& table = tables_(operation_);
     Move move = next(table, std::move(operation_), reports_);

@@ -53,12 +53,13 @@ void require_free_lane(const model::Cluster& cluster, model::WallTime now) {
   const bool is_driven = other->state == State::kRunning &&
                          !checks::is_older_than(model::text_at(record, "beat_at"), 2 * kLeaseOfDriver, now);
   if (!other->offers.empty())
-    throw Failed(fmt::format("{} has not ended. `{{matriarch}} status` shows the ways to end it", other->name()));
+    throw Failure(fmt::format("{} has not ended. `{{matriarch}} status` shows the ways to end it", other->name()));
   if (table_of(*other).needs_everybody())
-    throw Failed(fmt::format("{} has not ended. Finish it first: {{matriarch}} {}", other->name(), command_of(*other)));
+    throw Failure(
+        fmt::format("{} has not ended. Finish it first: {{matriarch}} {}", other->name(), command_of(*other)));
   if (is_driven && !other->is_attached)
-    throw Failed(fmt::format("{} is under way. To see it go on: {{matriarch}} operation follow", other->name()));
-  if (is_driven) throw Failed(fmt::format("{} is under way, by {}", other->name(), other->lease.driver));
+    throw Failure(fmt::format("{} is under way. To see it go on: {{matriarch}} operation follow", other->name()));
+  if (is_driven) throw Failure(fmt::format("{} is under way, by {}", other->name(), other->lease.driver));
 }
 
 Follower::Follower(std::shared_ptr<DriverServices> services, Lane lane, Tell tell)
@@ -71,7 +72,7 @@ asio::awaitable<View> Follower::read() {
     auto view = co_await services_->read();
     if (view) co_return std::move(*view);
     // Before there is something to follow, nobody wants to wait.
-    if (id_.empty() || clock.now() > began + kPatienceWithAbsentStore) throw Failed(view.error().what);
+    if (id_.empty() || clock.now() > began + kPatienceWithAbsentStore) throw Failure(view.error().what);
     if (clock.now() > began + 10s && !std::exchange(has_told, true))
       tell_("    waiting for the store: " + view.error().what);
     co_await clock.sleep_until(clock.now() + 100ms);
@@ -82,7 +83,7 @@ asio::awaitable<bool> Follower::write(View over, json::object record) {
   auto [kind, ledger] = ledger_with(*over, lane_, record);
   const auto written = co_await services_->write_ledger(kind, std::move(ledger));
   if (!written && written.error().failure == ports::StoreFailure::kRejected)
-    throw Failed("the store takes no note of this: " + written.error().what);
+    throw Failure("the store takes no note of this: " + written.error().what);
   if (!written) co_await services_->clock().sleep_until(services_->clock().now() + 20ms);
   co_return written.has_value();
 }
@@ -124,7 +125,7 @@ asio::awaitable<void> Follower::submit(Operation operation) {
     if (lane_ == Lane::kCluster) require_free_lane(*view, clock.wall_now());
     if (lane_ == Lane::kBackups && checks::has_backup_under_way(checks::backups_of(*view), clock.wall_now())) {
       if (waits++ == 0) tell_("waiting for the backup that is under way");
-      if (clock.now() > deadline) throw Failed("another backup has not ended within a day");
+      if (clock.now() > deadline) throw Failure("another backup has not ended within a day");
       busy_at = clock.now();
       co_await clock.sleep_until(clock.now() + 500ms);
     } else if (model::text_at(record, "state") == name_of(State::kEnded) && !record.contains("was_seen") &&
@@ -135,7 +136,7 @@ asio::awaitable<void> Follower::submit(Operation operation) {
       operation.lease.beat_at = model::format_timestamp(clock.wall_now());
       const bool is_written = co_await write(view, write_record(operation));
       if (is_written) co_return;
-      if (++failures == 20) throw Failed("the store takes no note of this");
+      if (++failures == 20) throw Failure("the store takes no note of this");
     }
   }
 }
@@ -158,7 +159,7 @@ asio::awaitable<void> Follower::pass_on(Word word, Unwritten unwritten) {
     const bool is_written = co_await write(view, write_record(wished));
     if (is_written) co_return;
   }
-  throw Failed("the store takes no note of this");
+  throw Failure("the store takes no note of this");
 }
 
 void Follower::tell_news(const Operation& operation) {
@@ -201,7 +202,7 @@ asio::awaitable<Operation> Follower::follow() {
     const json::object& record = record_in(*view, lane_);
     auto operation = read_record(record);
     if (!operation || operation->id != id_)
-      throw Failed("it has ended, and another has taken its record: `{matriarch} events` tells how");
+      throw Failure("it has ended, and another has taken its record: `{matriarch} events` tells how");
     if (record != std::exchange(last, record)) changed_at = clock.now();
     if (operation->sequence != std::exchange(sequence, operation->sequence)) moved_at = clock.now();
     tell_news(*operation);

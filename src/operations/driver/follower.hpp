@@ -7,7 +7,7 @@
 
 namespace matriarch::operations {
 
-// Everything throws Failed.
+// Everything throws Failure.
 class Follower {
  public:
   using Tell = Driver::Tell;
@@ -51,7 +51,7 @@ boost::asio::awaitable<void> delegate(std::shared_ptr<DriverServices> services, 
                                       Operation operation, bool has_record, Driver::Tell tell);
 // The operation with an id and its times, as far as it has none yet.
 Operation begun(Operation operation, DriverServices& services);
-// Throws Failed if another is under way in the cluster's lane.
+// Throws Failure if another is under way in the cluster's lane.
 void require_free_lane(const model::Cluster& cluster, model::WallTime now);
 
 }  // namespace matriarch::operations

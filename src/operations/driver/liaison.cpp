@@ -73,7 +73,7 @@ asio::awaitable<View> Liaison::ask_other_site(model::OtherSite other, std::optio
     Call call{.method = "GET", .endpoint = "matriarch/cluster", .timeout = kForOneMember, .with_login = true};
     const auto answer = co_await services_->call(member.api_url, std::move(call));
     try {
-      if (!answer || answer->status != 200) throw Failed(answer ? model::on_one_line(answer->body) : answer.error());
+      if (!answer || answer->status != 200) throw Failure(answer ? model::on_one_line(answer->body) : answer.error());
       auto theirs = read_other_site(model::read_json_object(answer->body, 16U << 20U), other);
       via_ = member.name;
       heard_at_ = services_->clock().now();
@@ -82,7 +82,7 @@ asio::awaitable<View> Liaison::ask_other_site(model::OtherSite other, std::optio
       forgotten.emplace(told);
       silence = fmt::format("{}: {}", member.name, told.what());
       break;
-    } catch (const Failed& failure) {
+    } catch (const Failure& failure) {
       silence = fmt::format("{}: {}", member.name, failure.what());
     }
   }

@@ -72,7 +72,7 @@ Operation::Kind read_kind(const json::object& record) {
   if (name == "import") return decode<Import>(record);
   if (name == kSiteMove) return decode<SiteMove>(record);
   if (name == kSiteFollow) return decode<SiteFollow>(record);
-  throw Failed("no such kind");
+  throw Failure("no such kind");
 }
 
 std::optional<Phase> phase_named(const std::string& name) {
@@ -154,12 +154,12 @@ std::optional<Operation> read_record(const json::object& record) {
     for_each_part(operation, [&]<typename Part>(Part& part) { part = decode<Part>(record); });
     const json::value* format = record.if_contains("format");
     if (format == nullptr) take_over_format_1(record, operation);
-    if (format != nullptr && *format != kFormat) throw Failed("no such format");
+    if (format != nullptr && *format != kFormat) throw Failure("no such format");
     if (operation.phase && table_of(operation).find(operation.way, operation.phase) == nullptr)
-      throw Failed("no such phase");
+      throw Failure("no such phase");
     return operation;
-  } catch (const Failed& cause) {
-    throw Failed(
+  } catch (const Failure& cause) {
+    throw Failure(
         fmt::format("another version of Matriarch has begun this operation: go on with that one ({})", cause.what()));
   }
 }

@@ -18,7 +18,7 @@ std::pair<model::Ledger::Kind, model::Ledger> ledger_with(const model::Cluster& 
 
 // The record, with the summary that `status` and earlier releases read (checks/operation.hpp).
 json::object write_record(const Operation& operation);
-// Nothing for an empty record. One of format 1, when only commands drove, is read as attached. Throws Failed.
+// Nothing for an empty record. One of format 1, when only commands drove, is read as attached. Throws Failure.
 std::optional<Operation> read_record(const json::object& record);
 
 // The command that goes on with the operation, as "restore --finish".

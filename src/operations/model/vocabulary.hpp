@@ -5,25 +5,24 @@
 
 #include <algorithm>
 #include <map>
-#include <stdexcept>
 #include <vector>
 
+#include "model/failure.hpp"
 #include "model/json_fields.hpp"
 
 namespace matriarch::operations {
 
 namespace json = boost::json;
 
+using model::Failure;
+using model::failure_of;
+using model::must;
+
 using Words = std::vector<std::string>;
 using Texts = std::map<std::string, std::string>;
 using Login = Texts;  // libpq's keywords
 // A part of a configuration file, which is only passed on.
 using Options = json::object;
-
-// Its text is for the operator.
-struct Failed : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
 
 inline bool has(const Words& words, const std::string& word) {
   return std::ranges::contains(words, word);
@@ -47,15 +46,15 @@ std::string joined(const Range& items, std::string_view separator) {
   return fmt::format("{}", fmt::join(items, separator));
 }
 
-// Throws Failed with one line for each reason, if there are any.
+// Throws Failure with one line for each reason, if there are any.
 inline void refuse_for(const Words& reasons) {
-  if (!reasons.empty()) throw Failed(joined(reasons, "\n"));
+  if (!reasons.empty()) throw Failure(joined(reasons, "\n"));
 }
 
 using model::encode;
 using model::name_of;
 
-// As model::decode, but it throws Failed for a value of another type: no step may run on a guess.
+// As model::decode, but it throws Failure for a value of another type: no step may run on a guess.
 template <typename T>
 T decode(const json::object& object) {
   const json::value document = object;
@@ -64,7 +63,7 @@ T decode(const json::object& object) {
   reader.read(document, value);
   if (reader.misfit() != nullptr) {
     const std::string misfit = json::serialize(*reader.misfit());
-    throw Failed("a document is not as this version writes it: " + misfit.substr(0, 40) + " does not fit its place");
+    throw Failure("a document is not as this version writes it: " + misfit.substr(0, 40) + " does not fit its place");
   }
   return value;
 }

@@ -87,7 +87,7 @@ FilesChanged after_change_of_authority(const Node& node) {
 setup::Authority authority_as_meant(const Node& node, const MeantAuthority& meant) {
   setup::Authority authority = must(setup::read_authority(node.settings));
   if (setup::authority_mark(authority.certificate) != meant.mark)
-    throw Failed("it has another authority than the others");
+    throw Failure("it has another authority than the others");
   return authority;
 }
 
@@ -191,10 +191,10 @@ json::object call_own_store(const Node& node, const std::string& path) {
   for (auto wait = waiting(15s, 200ms); wait.again();) {
     const auto answer = net::result_of(io, client.request({.method = "POST", .target = path, .body = "{}"}, 30s));
     if (answer && answer->status == 200) return model::read_json_object(answer->body);
-    if (answer && answer->status == 404) throw Failed("its store runs an earlier version: restart the service");
+    if (answer && answer->status == 404) throw Failure("its store runs an earlier version: restart the service");
     failure = answer ? text_at(model::read_json_object(answer->body), "message") : answer.error().what;
   }
-  throw Failed("its store: " + failure);
+  throw Failure("its store: " + failure);
 }
 
 std::vector<StepWork> authority_steps() {

@@ -30,15 +30,6 @@ std::string complaint_in(const std::string& said) {
 
 }  // namespace
 
-std::string failure_of(const std::function<void()>& work) {
-  try {
-    work();
-    return {};
-  } catch (const std::exception& failure) {
-    return failure.what();
-  }
-}
-
 std::string last_lines(std::string_view text, std::size_t count) {
   Words lines;
   for (const auto line : postgres::lines_of(text)) {
@@ -58,23 +49,23 @@ std::string run(Words command, const Running& how) {
   whole.environment.emplace_back("LC_ALL=C");
   auto outcome = system::run(std::move(whole), how.limit, how.watch);
   if (!outcome)
-    throw Failed(fmt::format("{} cannot be run; is its package installed? {}", name, outcome.error().message()));
-  if (outcome->timed_out) throw Failed(fmt::format("{} has not ended within {} s", name, how.limit.count() / 1000));
+    throw Failure(fmt::format("{} cannot be run; is its package installed? {}", name, outcome.error().message()));
+  if (outcome->timed_out) throw Failure(fmt::format("{} has not ended within {} s", name, how.limit.count() / 1000));
   if (outcome->success()) return std::move(outcome->output);
-  throw Failed(fmt::format("{} {}: {}", name, system::describe(outcome->status),
-                           complaint_in(outcome->errors.empty() ? outcome->output : outcome->errors)));
+  throw Failure(fmt::format("{} {}: {}", name, system::describe(outcome->status),
+                            complaint_in(outcome->errors.empty() ? outcome->output : outcome->errors)));
 }
 
 void run_into(const fs::path& file, Words command, Running how) {
   const system::Fd output(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  if (!output) throw Failed("cannot write " + file.string());
+  if (!output) throw Failure("cannot write " + file.string());
   how.output_file = output.get();
   run(std::move(command), how);
 }
 
 Scratch::Scratch() {
   std::string name = fs::temp_directory_path() / "matriarch-XXXXXX";
-  if (::mkdtemp(name.data()) == nullptr) throw Failed("cannot make " + name);
+  if (::mkdtemp(name.data()) == nullptr) throw Failure("cannot make " + name);
   path_ = name;
 }
 
@@ -115,7 +106,7 @@ bool was_promoted_by_hand(const model::Settings& settings) {
 fs::path Node::bin_dir() const {
   if (!settings.postgresql.bin_dir.empty()) return settings.postgresql.bin_dir;
   const auto found = system::find_program("postgres");
-  if (!found) throw Failed("postgres is not in the service's PATH: set postgresql.bin_dir");
+  if (!found) throw Failure("postgres is not in the service's PATH: set postgresql.bin_dir");
   return fs::canonical(*found).parent_path();
 }
 
@@ -149,13 +140,13 @@ Words Node::databases() const {
 system::Fd Node::lock(const std::string& name) const {
   system::Fd file(::open((run_directory / (name + ".lock")).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0) tell_progress("waiting for an earlier " + name + " to end");
-  if (::flock(file.get(), LOCK_EX) != 0) throw Failed("the run directory cannot be locked");
+  if (::flock(file.get(), LOCK_EX) != 0) throw Failure("the run directory cannot be locked");
   return file;
 }
 
 model::ControlData control_of(const fs::path& bin_dir, const fs::path& data) {
   const auto control = postgres::parse_control_data(run({bin_dir / "pg_controldata", data}));
-  if (!control) throw Failed("pg_controldata cannot read " + data.string());
+  if (!control) throw Failure("pg_controldata cannot read " + data.string());
   return *control;
 }
 

@@ -29,20 +29,6 @@ using postgres::major_version_in;
 using postgres::real_path;
 using namespace std::chrono_literals;
 
-template <typename T, typename Error>
-T must(std::expected<T, Error> result) {
-  if (!result) {
-    if constexpr (std::is_same_v<Error, std::string>)
-      throw Failed(result.error());
-    else
-      throw Failed(result.error().message());
-  }
-  if constexpr (!std::is_void_v<T>) return std::move(*result);
-}
-
-// Why `work` has failed; empty if it has not.
-std::string failure_of(const std::function<void()>& work);
-
 inline constexpr std::chrono::hours kLongestStep{24 * 7};
 
 struct Running {
@@ -53,7 +39,7 @@ struct Running {
   std::function<void()> watch = {};  // run() calls it every second; if it throws, the program is killed
   int output_file = -1;
 };
-// Runs a program and returns its output. If it fails, this throws Failed with the program's last words.
+// Runs a program and returns its output. If it fails, this throws Failure with the program's last words.
 std::string run(Words command, const Running& how = {});
 // The same for output of any length.
 void run_into(const fs::path& file, Words command, Running how);

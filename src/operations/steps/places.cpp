@@ -198,8 +198,8 @@ void require_room(const fs::path& place, std::uint64_t bytes) {
   constexpr std::uint64_t kForWal = 256U << 20U;
   const std::uint64_t free = must(system::free_space(place));
   if (free < bytes + kForWal)
-    throw Failed(fmt::format("{} has {} MB free, and {} MB are needed: make room", place.string(), free >> 20U,
-                             (bytes + kForWal) >> 20U));
+    throw Failure(fmt::format("{} has {} MB free, and {} MB are needed: make room", place.string(), free >> 20U,
+                              (bytes + kForWal) >> 20U));
 }
 
 std::uint64_t bytes_in(const fs::path& directory) {
@@ -214,11 +214,12 @@ std::uint64_t bytes_in(const fs::path& directory) {
 
 void require_movable(const fs::path& data) {
   if (!share_a_mount(data, data.parent_path()))
-    throw Failed(data.string() +
-                 " is a mount point: move its content into a directory below it, and name that as postgresql.data_dir");
+    throw Failure(
+        data.string() +
+        " is a mount point: move its content into a directory below it, and name that as postgresql.data_dir");
   if (::access(data.parent_path().c_str(), W_OK) != 0)
-    throw Failed(fmt::format("directories beside {} are needed: let PostgreSQL's user write to {}", data.string(),
-                             data.parent_path().string()));
+    throw Failure(fmt::format("directories beside {} are needed: let PostgreSQL's user write to {}", data.string(),
+                              data.parent_path().string()));
   require_no_mount_in_state(data);
 }
 
@@ -245,7 +246,7 @@ void remove_discarded(const Node& node) {
 }
 
 void require_no_mount_in_state(const fs::path& data) {
-  if (const std::string obstacle = postgres::mount_in_the_way(data); !obstacle.empty()) throw Failed(obstacle);
+  if (const std::string obstacle = postgres::mount_in_the_way(data); !obstacle.empty()) throw Failure(obstacle);
 }
 
 void move_entries(const fs::path& from, const fs::path& to, const std::function<bool(const fs::path&)>& is_meant) {
@@ -254,7 +255,7 @@ void move_entries(const fs::path& from, const fs::path& to, const std::function<
     if (!is_meant(entry)) continue;
     const fs::path there = to / entry.filename();
     if (fs::exists(fs::symlink_status(there)))
-      throw Failed(fmt::format("{} is in the way of {}: move it away", there.string(), entry.string()));
+      throw Failure(fmt::format("{} is in the way of {}: move it away", there.string(), entry.string()));
     fs::rename(entry, there);
   }
   must(system::sync_path(to));

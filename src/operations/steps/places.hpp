@@ -31,7 +31,7 @@ void move_entries(const fs::path& from, const fs::path& to, const std::function<
 // Moves all of the server's state, but for what is anchored in either directory.
 void move_server_state(const fs::path& from, const fs::path& to);
 
-// Each of these throws Failed, with the remedy.
+// Each of these throws Failure, with the remedy.
 // The server's state can be moved out of this data directory, to one beside it.
 void require_movable(const fs::path& data);
 void require_room(const fs::path& place, std::uint64_t bytes);

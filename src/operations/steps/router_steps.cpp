@@ -141,7 +141,7 @@ constexpr std::string_view kPoolerRole = R"(
 ALTER ROLE {role} SET search_path = pg_catalog; ALTER ROLE {role} SET log_statement = none;
 ALTER ROLE {role} SET log_min_duration_statement = -1; ALTER ROLE {role} SET log_duration = off)";
 
-// Each says whether it has changed anything, or with `only_looks` whether it would. Throws Failed.
+// Each says whether it has changed anything, or with `only_looks` whether it would. Throws Failure.
 struct PoolerLogins {
   const Node& node;
   bool only_looks;
@@ -166,7 +166,7 @@ bool make_function(const PoolerLogins& logins) {
                                                    fmt::arg("hba", kPooledHba), fmt::arg("disk", kHbaOnDisk)));
   const auto found = session.ask(fmt::format(kStateOfFunction, fmt::arg("body", body)));
   if (!found.empty() && found[0][0] != "t")
-    throw Failed(fmt::format("the schema matriarch in {} belongs to no superuser: drop it", model::kPoolers));
+    throw Failure(fmt::format("the schema matriarch in {} belongs to no superuser: drop it", model::kPoolers));
   if (!found.empty() && found[0][1] == "t") return false;
   if (!logins.only_looks) session.ask(fmt::format(kUsersFunction, fmt::arg("body", body)));
   return true;
@@ -198,7 +198,7 @@ bool PoolerLogins::make_role(const std::string& name, const std::string& passwor
   if (only_looks) return true;
   if (!has_group) session.ask("CREATE ROLE matriarch_pgbouncer");
   const auto verifier = session.connection().encrypt_password(name, password, "scram-sha-256");
-  if (!verifier) throw Failed("the password of " + name + " could not be encrypted");
+  if (!verifier) throw Failure("the password of " + name + " could not be encrypted");
   session.ask(fmt::format(kPoolerRole, fmt::arg("verb", is_there ? "ALTER" : "CREATE"),
                           fmt::arg("role", session.connection().identifier(name)),
                           fmt::arg("verifier", sql_literal(*verifier))));
@@ -215,7 +215,7 @@ bool PoolerLogins::drop_role(const std::string& name) const {
 bool PoolerLogins::make_database() const {
   Session session(node.login());
   const auto is_ours = is_database_a_superusers(session);
-  if (is_ours == false) throw Failed("the database matriarch_pgbouncer belongs to no superuser: rename it");
+  if (is_ours == false) throw Failure("the database matriarch_pgbouncer belongs to no superuser: rename it");
   if (!is_ours && only_looks) return true;
   if (!is_ours) session.ask("CREATE DATABASE matriarch_pgbouncer TEMPLATE template0");
   return make_function(*this);
@@ -275,7 +275,7 @@ json::object describe_for_routers(const Node& node, const json::object& /*argume
 
 // On the primary.
 json::object admit_pooler(const Node& node, const json::object& arguments) {
-  if (arguments.contains("in_each_database")) throw Failed("this command is of version 0.3.0: upgrade its package");
+  if (arguments.contains("in_each_database")) throw Failure("this command is of version 0.3.0: upgrade its package");
   const model::Settings& settings = node.settings;
   const PoolerLogins logins{node, model::flag_at(arguments, "only_looks")};
   const std::string role = role_in(arguments);
@@ -357,7 +357,7 @@ void tell_console_to_poolers(const Node& node) {
   std::string change = "DELETE FROM matriarch.console";
   if (!console.hosts.empty()) {
     const auto verifier = session.connection().encrypt_password(console.username, console.password, "scram-sha-256");
-    if (!verifier) throw Failed("the password of " + console.username + " could not be encrypted");
+    if (!verifier) throw Failure("the password of " + console.username + " could not be encrypted");
     change += fmt::format("; INSERT INTO matriarch.console VALUES ({}, {})", sql_literal(console.username),
                           sql_literal(*verifier));
   }
@@ -370,7 +370,7 @@ void write_pooler_section(const Node& node, const json::object& section, bool on
   const std::string path = setup::home_of(node.source, loaded, has_section ? "matriarch.pgbouncer.hosts" : "name");
   const auto text =
       setup::with_own_section(must(setup::read_own_configuration(node.source, path)), "pgbouncer", section);
-  if (!text) throw Failed(fmt::format("matriarch.pgbouncer cannot be changed line by line in {}", path));
+  if (!text) throw Failure(fmt::format("matriarch.pgbouncer cannot be changed line by line in {}", path));
   if (!only_looks) must(setup::rewrite({{path, *text}}));
 }
 

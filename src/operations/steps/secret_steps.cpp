@@ -70,7 +70,7 @@ FilesChanged change_secret(const Node& node, const SecretChange& change) {
   setup::SecretPair wanted = present;
   if (setup::mark_of(wanted.first) != change.first) std::swap(wanted.first, wanted.second);
   if (change.first.empty() || setup::mark_of(wanted.first) != change.first)
-    throw Failed(fmt::format("{}.{} has changed in its file meanwhile", place.section, place.first));
+    throw Failure(fmt::format("{}.{} has changed in its file meanwhile", place.section, place.first));
   if (!change.offer.empty() || change.drops_second) wanted.second = change.offer;
   if (wanted != present) must(setup::rewrite(must(setup::files_with_secrets(node.source, place, wanted))));
   if (change.which == SharedSecret::kStore) call_own_store(node, "/matriarch/store/reload");

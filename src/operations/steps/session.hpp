@@ -9,8 +9,8 @@
 
 namespace matriarch::operations {
 
-struct QueryFailed : Failed {
-  QueryFailed(const std::string& what, std::string state) : Failed(what), sqlstate(std::move(state)) {}
+struct QueryFailed : Failure {
+  QueryFailed(const std::string& what, std::string state) : Failure(what), sqlstate(std::move(state)) {}
   std::string sqlstate;  // empty: it was not the server that refused
 };
 
@@ -30,11 +30,11 @@ class Session {
   // which ends well only if all of `reading` has. `passed` is told the bytes of each piece, and may throw.
   void pipe_to(Session& target, const std::string& reading, const std::string& writing,
                const std::function<void(std::size_t)>& passed, model::Milliseconds limit);
-  // For what the agent does on a connection of its own. Throws Failed.
+  // For what the agent does on a connection of its own. Throws Failure.
   postgres::Connection& connection() { return *connection_; }
   template <typename Outcome>
   void await(boost::asio::awaitable<Outcome> work) {
-    if (const Outcome outcome = net::result_of(io_, std::move(work)); !outcome) throw Failed(outcome.error().what);
+    if (const Outcome outcome = net::result_of(io_, std::move(work)); !outcome) throw Failure(outcome.error().what);
   }
 
  private:

@@ -27,7 +27,7 @@ constexpr model::Milliseconds kForOtherSite = 3s;
 Login login_at(const Node& node, const Addresses& addresses, const model::Credentials& user) {
   const std::string url = model::postgres_url(addresses.hosts, addresses.ports, node.settings.postgresql.database);
   auto login = postgres::source_conninfo(node.settings, {.conn_url = url}, user);
-  if (!login) throw Failed(addresses.hosts + " is no address of a server");
+  if (!login) throw Failure(addresses.hosts + " is no address of a server");
   (*login)["connect_timeout"] = "2";
   (*login)["options"] = postgres::session_options({});
   return *login;
@@ -85,7 +85,7 @@ SeenServers look_at_servers(const Node& node, const Addresses& addresses) {
   SeenServers seen{look_at_own_server(node), {}};
   if (addresses.hosts.empty()) return seen;
   const auto hosts = postgres::split(addresses.hosts, ','), ports = postgres::split(addresses.ports, ',');
-  if (hosts.size() > kMostHosts) throw Failed(fmt::format("a site has at most {} hosts", kMostHosts));
+  if (hosts.size() > kMostHosts) throw Failure(fmt::format("a site has at most {} hosts", kMostHosts));
   std::vector<std::future<SeenServer>> looks;
   for (std::size_t i = 0; i < hosts.size(); ++i) {
     const std::string_view port = ports.empty() ? "" : ports[std::min(i, ports.size() - 1)];
@@ -166,12 +166,12 @@ CopyCheck check_copy_of_site(const Node& node, const CopyCheckOrder& order) {
   CopyCheck found{describe_server(at_primary(login_at(node, order, node.settings.postgresql.superuser))),
                   major_version_in(node.data()),
                   {}};
-  if (found.own_version.empty()) throw Failed("it has no data, and its version is not known: `member remove` it");
+  if (found.own_version.empty()) throw Failure("it has no data, and its version is not known: `member remove` it");
   const Upgrade upgrade(
       node, {{.to = found.source.version, .bin_dir = order.bin_dir, .old = {.version = found.own_version}}});
   if (!fs::exists(upgrade.new_bin / "postgres"))
-    throw Failed(fmt::format("the other site runs PostgreSQL {}: install it here, or name its programs with --bin-dir",
-                             found.source.version));
+    throw Failure(fmt::format("the other site runs PostgreSQL {}: install it here, or name its programs with --bin-dir",
+                              found.source.version));
   found.bin_dirs = {{"old", upgrade.old_bin}, {"new", upgrade.new_bin}};
   return found;
 }
@@ -187,7 +187,7 @@ LastCheckpoint await_last_checkpoint(const Node& node) {
     if (!has_run || !control.was_primary()) break;
     has_run = fs::exists(node.data() / "postmaster.pid") && server_runs(node.bin_dir(), node.data());
   }
-  throw Failed("its server has not stopped cleanly: see its log");
+  throw Failure("its server has not stopped cleanly: see its log");
 }
 
 }  // namespace

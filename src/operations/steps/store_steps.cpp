@@ -89,15 +89,15 @@ void check_next_store(const Node& node, const json::object& tree) {
     const bool is_a_slip = complaint.about == settings::Complaint::About::kUnknownKey &&
                            complaint.path.starts_with(settings::store_section_of(tree) + ".");
     if (is_a_slip)
-      throw Failed(fmt::format(
+      throw Failure(fmt::format(
           "{} is not a known key; {}", complaint.path,
           complaint.right.empty() ? "see /usr/share/doc/matriarch/reference/configuration.md" : complaint.right));
     if (complaint.severity == settings::Severity::kError)
-      throw Failed(settings::to_sentence(complaint) + " (--set KEY=VALUE gives the new section a key)");
+      throw Failure(settings::to_sentence(complaint) + " (--set KEY=VALUE gives the new section a key)");
   }
   const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&made.settings.store);
   if (embedded != nullptr && fs::exists(embedded->data_dir) && !fs::is_empty(embedded->data_dir))
-    throw Failed(embedded->data_dir + " is left from an earlier store: move it away");
+    throw Failure(embedded->data_dir + " is left from an earlier store: move it away");
 }
 
 // Several keys can name the servers, and one hides another.
@@ -136,7 +136,7 @@ void add_next_store(const Node& node, const NextStore& next) {
   const auto changed =
       setup::with_sections(setup::without_section(text, std::string(settings::kNextStore)).value_or(text),
                            {{settings::kNextStore, to}, {to, next_section(node, loaded, next)}});
-  if (!changed) throw Failed("no section can be appended to its file");
+  if (!changed) throw Failure("no section can be appended to its file");
   must(setup::rewrite({{file.path, *changed}}));
 }
 
@@ -153,7 +153,7 @@ json::object keys_to_remember(const json::value& section) {
 void drop_other_store(const Node& node, const KeptStore& kept) {
   const settings::Loaded loaded = settings::load(node.source);
   const std::string other = settings::store_section_of(loaded.other);
-  if (settings::store_section_of(loaded.raw) != kept.keep) throw Failed("this member does not use " + kept.keep);
+  if (settings::store_section_of(loaded.raw) != kept.keep) throw Failure("this member does not use " + kept.keep);
   if (other.empty()) return;
   const StoreFile file = store_file(node, loaded);
   std::string before = must(file.text);
@@ -163,7 +163,7 @@ void drop_other_store(const Node& node, const KeptStore& kept) {
       before, other,
       loaded.has_moved ? former_mark(other) + model::write_json(keys_to_remember(loaded.other.at(other))) : "");
   if (text) text = setup::without_section(*text, std::string(settings::kNextStore));
-  if (!text) throw Failed(fmt::format("remove {} and {} from {} by hand", other, settings::kNextStore, file.path));
+  if (!text) throw Failure(fmt::format("remove {} and {} from {} by hand", other, settings::kNextStore, file.path));
   must(setup::rewrite({{file.path, *text}}));
 }
 

@@ -65,7 +65,7 @@ json::object configuration_with_backups(const Turn& turn, const json::object& sc
   wanted.at("matriarch").at("backup").as_object().erase("drill_of");
   const std::string command = text_at(object_at(object_at(wanted, "postgresql"), "parameters"), "archive_command");
   if (!mentions(command, "pgbackrest") || !mentions(command, stanza))
-    throw Failed(
+    throw Failure(
         "archive_command serves another archive or stanza: take it and restore_command out with `edit-config`, or name "
         "that --stanza");
   Words reasons;
@@ -85,7 +85,7 @@ bool only_prepares(const Turn& turn) {
 void note_members_for_setup(Turn& turn) {
   if (!only_prepares(turn)) return note_running_members(turn);
   const model::Member* leader = serving_leader(turn.cluster());
-  if (leader == nullptr) throw Failed("this needs a running standby leader: see `status`");
+  if (leader == nullptr) throw Failure("this needs a running standby leader: see `status`");
   note_present_members(turn);
   turn.operation.primary = leader->name.text;
 }
@@ -137,7 +137,7 @@ Rows make_options() {
             const Options former = turn.result(step::kTellRepository);
             const auto options =
                 setup::repository_options({backup_of(turn).place, own.repository_options}, own.environment, former);
-            if (!options) throw Failed(options.error());
+            if (!options) throw Failure(options.error());
             if (model::has_secrets(*options)) keep_keys_off_the_network(turn, present(turn, turn.operation.all()));
             own.options = *options;
             backup_of(turn).has_retention = options->contains("repo1-retention-full");
@@ -156,14 +156,14 @@ ToolOrder new_file(const Turn& turn) {
 void refuse_drill_in_real_repository(Turn& turn) {
   if (backup_of(turn).has_backups &&
       object_at(object_at(turn.configuration(), "matriarch"), "backup").contains("drill_of"))
-    throw Failed("this cluster is a drill, and that repository has the real one: choose another place or --stanza");
+    throw Failure("this cluster is a drill, and that repository has the real one: choose another place or --stanza");
 }
 
 // Nothing but the repository has changed until every member has passed.
 Rows prepare_repository() {
   const auto is_named = [](const Turn& turn) { return names_repository(turn.operation); };
   const auto advise = [](Turn&, const std::string& failure) {
-    throw Failed(failure + "\nAll members must reach the same repository: a path has to be a shared mount");
+    throw Failure(failure + "\nAll members must reach the same repository: a path has to be a shared mount");
   };
   const auto revision = [](const Turn& turn) {
     return Texts{{"revision", std::to_string(backup_of(turn).revision + 1)}};
@@ -240,9 +240,9 @@ void choose_sources(Turn& turn) {
   const std::string& primary = turn.operation.primary;
   const bool is_ours = turn.result(step::kDescribeBackupTool).is_ours;
   if (!is_ours && !backup.member.empty() && backup.member != primary)
-    throw Failed("--member: with your own configuration of pgBackRest, that says which member is read");
+    throw Failure("--member: with your own configuration of pgBackRest, that says which member is read");
   backup.sources = !backup.member.empty() ? Words{backup.member} : is_ours ? members_by_leisure(turn) : Words{primary};
-  if (backup.sources.empty()) throw Failed("this needs a running primary: see `status`");
+  if (backup.sources.empty()) throw Failure("this needs a running primary: see `status`");
 }
 
 TakeOrder take_order(const Turn& turn) {
@@ -352,7 +352,7 @@ Rows take() {
 }
 
 void fail_by_mishap(Turn& turn) {
-  if (!backup_of(turn).mishap.empty()) throw Failed(backup_of(turn).mishap);
+  if (!backup_of(turn).mishap.empty()) throw Failure(backup_of(turn).mishap);
 }
 
 Rows judge() {
@@ -368,7 +368,7 @@ Rows judge() {
             fail_by_mishap(turn);
             const Texts found = summary_of(turn.operation.unwritten.survey);
             if (!found.at("gap").empty())
-              throw Failed("the backup has ended, but the archive lacks " + found.at("gap"));
+              throw Failure("the backup has ended, but the archive lacks " + found.at("gap"));
             turn.say("the backup has ended at " + checks::with_plain_times(found.at("last_at")));
           })};
 }
@@ -379,7 +379,7 @@ Rows expire() {
   const auto require_quiet = [](Turn& turn) {
     note_running_members(turn);
     if (turn.cluster().operation.document.contains("members"))
-      throw Failed("an operation is under way, which may need those backups: see `operation`");
+      throw Failure("an operation is under way, which may need those backups: see `operation`");
   };
   return {act("no-operation", require_quiet), ask(step::kExpireBackups, kThePrimary, [](const Turn& turn) {
             return ExpireOrder{backup_of(turn).oldest_kept};
@@ -399,7 +399,7 @@ void choose_host(Turn& turn) {
 // The plan of a trial ends where the archive does, so a gap there would go unnoticed.
 void require_whole_archive(Turn& turn) {
   if (const std::string gap = summary_of(turn.operation.unwritten.survey).at("gap"); !gap.empty())
-    throw Failed("the archive lacks " + gap);
+    throw Failure("the archive lacks " + gap);
 }
 
 Rows verify() {

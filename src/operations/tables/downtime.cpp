@@ -31,8 +31,8 @@ void require_same_primary(Turn& turn) {
   const model::Cluster& cluster = turn.cluster();
   const bool another_leads = cluster.leader && cluster.leader->name.text != turn.operation.primary;
   if (another_leads && (!turn.operation.without_primary || serving_primary(cluster) != nullptr))
-    throw Failed("the primary has changed since this was planned");
-  if (!is_paused(turn)) throw Failed("somebody has ended the pause");
+    throw Failure("the primary has changed since this was planned");
+  if (!is_paused(turn)) throw Failure("somebody has ended the pause");
 }
 
 // Fails if a member has run as a primary since the stop: the operator may have started one between two rows.
@@ -44,7 +44,7 @@ void require_no_newer_data(Turn& turn) {
                              ? stopped.checkpoint != operation.checkpoint || stopped.state != "shut down"
                              : stopped.checkpoint > operation.checkpoint || stopped.state == "shut down" ||
                                    stopped.state == "in production";
-    if (has_led) throw Failed(name + " has run since the servers were stopped, and may have newer commits");
+    if (has_led) throw Failure(name + " has run since the servers were stopped, and may have newer commits");
   }
 }
 
@@ -121,16 +121,16 @@ Rows require_everybody() {
   return look_at_members().then([](Turn& turn) {
     const model::DynamicSettings dynamic = turn.dynamic();
     if (dynamic.pause || !dynamic.maintenance.empty())
-      throw Failed("the cluster is paused, or a member is in maintenance: end that first");
+      throw Failure("the cluster is paused, or a member is in maintenance: end that first");
     if (const auto lost = checks::lost_members(turn.cluster(), std::nullopt); !lost.empty())
-      throw Failed(
+      throw Failure(
           fmt::format("{0} is lost, and could return with the data of before: start it, or run `member remove {0}`",
                       lost.front().name));
     if (turn.operation.without_primary) return;
     for (const checks::MemberFacts& member : members_seen(turn)) {
       if (!turn.operation.members.contains(member.name) ||
           (member.name != turn.operation.primary && !member.follows_as_meant()))
-        throw Failed(member.name + " does not stream, and every member is needed: see `status`");
+        throw Failure(member.name + " does not stream, and every member is needed: see `status`");
     }
   });
 }
@@ -146,7 +146,7 @@ Rows forbid_failover() {
   };
   return {downtime::see_that_all_answer(), patch_configuration("pause", pause),
           await("await-pause", downtime::all_know_of_pause, std::chrono::minutes(1),
-                [](Turn&) { throw Failed("not every member has heard of the pause"); }),
+                [](Turn&) { throw Failure("not every member has heard of the pause"); }),
           downtime::see_that_all_answer()};
 }
 
@@ -157,8 +157,8 @@ StopOrder stop_order(const Turn& turn) {
 void note_stop(Turn& turn, const Stopped& stopped) {
   if (turn.operation.without_primary) return;  // the servers may be in any state
   if (stopped.state != "shut down")
-    throw Failed(fmt::format("{} has not stopped cleanly as the primary, and its log tells why: {}",
-                             turn.operation.primary, stopped.state));
+    throw Failure(fmt::format("{} has not stopped cleanly as the primary, and its log tells why: {}",
+                              turn.operation.primary, stopped.state));
   turn.operation.checkpoint = stopped.checkpoint;
 }
 

@@ -70,7 +70,7 @@ void require_fit_cluster(Turn& turn) {
   note_running_members(turn);
   const model::DynamicSettings dynamic = turn.dynamic();
   Words& obstacles = turn.as<Import>().obstacles;
-  if (dynamic.standby_cluster) throw Failed("this is a standby cluster. Import into a new one");
+  if (dynamic.standby_cluster) throw Failure("this is a standby cluster. Import into a new one");
   if (dynamic.pause) obstacles.emplace_back("this cluster is paused: {matriarch} resume");
   if (!dynamic.synchronous()) obstacles.emplace_back(kWithoutSynchronousMode);
   if (!dynamic.use_slots)
@@ -104,9 +104,9 @@ void refuse_for_obstacles(Turn& turn) {
   }
   if (!obstacles.empty()) {
     const std::string all = fmt::format("this is in the way:\n  - {}", fmt::join(obstacles, "\n  - "));
-    if (fit_for_record(all) == all) throw Failed(all);
+    if (fit_for_record(all) == all) throw Failure(all);
     say_list(turn, "This is in the way:", obstacles);
-    throw Failed("what is listed above is in the way");
+    throw Failure("what is listed above is in the way");
   }
   // Whoever leads does the work from here on, so no member is waited for.
   turn.operation.members.clear();
@@ -265,7 +265,7 @@ void take_comparison(Turn& turn) {
 void require_proof(Turn& turn) {
   if (!turn.result(step::kCloseSide).is_void) return;
   turn.as<Import>().proof.clear();
-  throw Failed(
+  throw Failure(
       "the comparison holds no more: a definition has changed, a server was started anew or replaced, or "
       "somebody has written on the closed side");
 }
@@ -408,10 +408,10 @@ bool can_be_abandoned(const Operation& operation) {
 // The task for a request that `open` be the open side.
 Task task_that_opens(Side open, const Turn& turn) {
   const auto& import = turn.as<Import>();
-  if (import.task == Task::kCopy) throw Failed("the first copy has not ended: `{matriarch} import start` shows it");
-  if (import.task == Task::kFinish) throw Failed("the import is being ended: {matriarch} import finish");
+  if (import.task == Task::kCopy) throw Failure("the first copy has not ended: `{matriarch} import start` shows it");
+  if (import.task == Task::kFinish) throw Failure("the import is being ended: {matriarch} import finish");
   if (import.open == open) return Task::kFollow;
-  if (open == Side::kSource && !import.has_way_back) throw Failed("this import has no way back");
+  if (open == Side::kSource && !import.has_way_back) throw Failure("this import has no way back");
   return Task::kCut;
 }
 
@@ -425,20 +425,20 @@ bool give_import_new_task(const Word& word, Turn& turn) {
   const bool finishes = word.finishes.value_or(false);
   if (word.what == What::kGoOn && !finishes) return false;
   if (is_in_pause(turn.operation) && !word.without_source)
-    throw Failed("a cut is holding the clients. It goes on by itself: {matriarch} operation follow");
+    throw Failure("a cut is holding the clients. It goes on by itself: {matriarch} operation follow");
   if (word.what == What::kStop) return false;
   if (word.without_source && word.what == What::kRollback && import.was_cut)
-    throw Failed("there is no way back without the source");
+    throw Failure("there is no way back without the source");
   if (word.what == What::kRollback && !import.was_cut && !word.copy_anew.empty())
-    throw Failed("before the first cut, `import back` drops the whole copy. Give --copy-anew to `import cut`");
+    throw Failure("before the first cut, `import back` drops the whole copy. Give --copy-anew to `import cut`");
   import.without_source |= word.without_source;
   if (word.what == What::kRollback && !import.was_cut) {
     if (!turn.operation.goes_back()) turn.end_steps();
     return false;
   }
-  if (turn.operation.goes_back()) throw Failed("the import is being abandoned: {matriarch} import back");
+  if (turn.operation.goes_back()) throw Failure("the import is being abandoned: {matriarch} import back");
   if (finishes && !import.was_cut)
-    throw Failed("nothing was cut yet. Use `import cut`, or `import back` to abandon it");
+    throw Failure("nothing was cut yet. Use `import cut`, or `import back` to abandon it");
   const Task task =
       finishes ? Task::kFinish : task_that_opens(word.what == What::kCut ? Side::kTarget : Side::kSource, turn);
   import.move_clients = word.move_clients.value_or(import.move_clients);

@@ -6,7 +6,7 @@
 namespace matriarch::operations {
 
 // A cut, a rollback after a cut and a finish each give the import another task. Returns true then, and the request
-// means no more than that it goes on. Throws Failed for one that it cannot take now.
+// means no more than that it goes on. Throws Failure for one that it cannot take now.
 bool give_import_new_task(const Word& word, Turn& turn);
 
 }  // namespace matriarch::operations

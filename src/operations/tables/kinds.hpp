@@ -23,7 +23,7 @@ std::string target_text(const RecoveryTarget& target);
 // The store that this section of a member's file configures.
 model::StoreKind kind_of_section(const std::string& section);
 
-// Throws Failed if another member serves as the primary.
+// Throws Failure if another member serves as the primary.
 void require_host_of_restore(const model::Cluster& cluster, const std::string& member);
 
 }  // namespace matriarch::operations

@@ -27,7 +27,7 @@ void require_private_apis(const Turn& turn, const Words& members, std::string_vi
   Words plain = members;
   std::erase_if(plain, [&](const std::string& member) { return has_private_api(turn, member); });
   if (plain.empty()) return;
-  throw Failed(
+  throw Failure(
       fmt::format("the API of {} has no TLS, so {} would cross the network in clear: set restapi.certfile, "
                   "or run `{}` with --allow-plain-http",
                   joined(plain, ", "), secrets, command));
@@ -62,14 +62,14 @@ void note_present_members(Turn& turn) {
     if (primary == nullptr || (member.is_running() && !turn.cluster().sync.has_deposed(name)))
       turn.operation.members[name.text] = member.api_url;
   }
-  if (turn.operation.members.empty()) throw Failed("no member of this cluster is there: see `status`");
+  if (turn.operation.members.empty()) throw Failure("no member of this cluster is there: see `status`");
 }
 
 void note_running_members(Turn& turn) {
   note_present_members(turn);
   if (!turn.operation.primary.empty()) return;
-  throw Failed(model::site_leads(turn.configuration()) ? "this needs a running primary: see `status`"
-                                                       : "this needs the primary, which is at the other site");
+  throw Failure(model::site_leads(turn.configuration()) ? "this needs a running primary: see `status`"
+                                                        : "this needs the primary, which is at the other site");
 }
 
 Rows call(std::string name, std::string_view whom, const std::function<Calls(const Turn&)>& calls) {

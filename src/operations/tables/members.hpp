@@ -34,7 +34,7 @@ void note_running_members(Turn& turn);
 std::string api_url_of(const model::Cluster& cluster, const std::string& member);
 // Whether what is sent to that member's API is encrypted, or stays on this host.
 bool has_private_api(const Turn& turn, const std::string& member);
-// Throws Failed unless that holds for all of them. `command` is the one that takes --allow-plain-http.
+// Throws Failure unless that holds for all of them. `command` is the one that takes --allow-plain-http.
 void require_private_apis(const Turn& turn, const Words& members, std::string_view secrets, std::string_view command);
 
 // A row that calls the members' API. It does not fail when a call does: its `then` judges the reports.

@@ -126,7 +126,7 @@ class Walk {
         fail(failure.what());
       else
         turn_.stop(failure.what());
-    } catch (const Failed& failure) {
+    } catch (const Failure& failure) {
       skips = row.skips_on_failure;
       if (row.on_failure)
         handle(row, failure.what());
@@ -139,7 +139,7 @@ class Walk {
   void handle(const Row& row, const std::string& failure) {
     try {
       row.on_failure(turn_, failure);
-    } catch (const Failed& again) {
+    } catch (const Failure& again) {
       fail(again.what());
     }
   }
@@ -218,7 +218,7 @@ class Walk {
       if (!has(names, name)) continue;
       const std::string silence = fmt::format("{} does not answer: {}", name, first_line(report.text));
       if (report.silent_for >= kGivenUpAfter && (!table_.needs_everybody() || operation_.only_checks()))
-        throw Failed(silence);
+        throw Failure(silence);
       if (report.silent_for >= kMissingAfter) {
         operation_.missing.push_back(name);
         operation_.stopped = silence;
@@ -263,10 +263,10 @@ void leave_out(const std::string& name, const Word& word, Turn& turn) {
   const auto& leader = turn.cluster().leader;
   const bool goes_back = word.what == Word::What::kRollback || operation.goes_back();
   if (name == operation.primary && !goes_back && (!leader || leader->name.text == name))
-    throw Failed("without the primary there is only --rollback");
-  if (operation.members.size() == 1) throw Failed("--without: no member would be left");
+    throw Failure("without the primary there is only --rollback");
+  if (operation.members.size() == 1) throw Failure("--without: no member would be left");
   if (operation.members.erase(name) == 0)
-    throw Failed(fmt::format("--without: {} has no part in this operation, or has been left out already", name));
+    throw Failure(fmt::format("--without: {} has no part in this operation, or has been left out already", name));
   std::erase(operation.late, name);
   turn.say(std::holds_alternative<StoreMove>(operation.kind)
                ? fmt::format(
@@ -334,7 +334,7 @@ bool needs_command(const Operation& operation) {
 Operation after(Word word, Operation operation, const Reports& reports) {
   Turn turn{operation, reports};
   const bool is_import = std::holds_alternative<Import>(operation.kind);
-  if (word.what == Word::What::kCut && !is_import) throw Failed(operation.name() + " has no cut");
+  if (word.what == Word::What::kCut && !is_import) throw Failure(operation.name() + " has no cut");
   const bool has_new_task = is_import && give_import_new_task(word, turn);
   if (has_new_task) word = {};
   const bool turns = word.what == Word::What::kRollback && operation.way == Way::kForward;
@@ -343,7 +343,7 @@ Operation after(Word word, Operation operation, const Reports& reports) {
                             !word.is_attached && !needs_command(operation) && !has_new_task && !word.without_source;
   if (is_as_wished) return operation;
   if (word.what == Word::What::kRollback && !table_of(operation).needs_everybody())
-    throw Failed(operation.name() + " cannot be taken back");
+    throw Failure(operation.name() + " cannot be taken back");
   for (const std::string& name : word.without) leave_out(name, word, turn);
   const bool has_stopped = turns && operation.state == State::kStopped;
   const std::string& why_stopped = operation.trouble.failure.empty() ? operation.stopped : operation.trouble.failure;

@@ -24,7 +24,7 @@ Words plan_in_words(const Operation& operation);
 // Whether only the operator's command can drive it now: it is attached, or its phase needs a secret.
 bool needs_command(const Operation& operation);
 
-// The operation after that request. It has no driver then, unless the request changes nothing. Throws Failed.
+// The operation after that request. It has no driver then, unless the request changes nothing. Throws Failure.
 Operation after(Word word, Operation operation, const Reports& reports);
 
 }  // namespace matriarch::operations

@@ -13,7 +13,7 @@ bool has_running_primary(const Turn& turn) {
 void refuse_future(Turn& turn) {
   const Aim& aim = recovering_of(turn).aim;
   if (aim.kind == "lsn" && aim.position.known() && aim.on_timeline == 0 && model::parse_lsn(aim.value) > aim.position)
-    throw Failed(fmt::format("{} is in the future: the primary is at {}", aim.value, aim.position));
+    throw Failure(fmt::format("{} is in the future: the primary is at {}", aim.value, aim.position));
 }
 
 // For a restore point and for the end of the archive, the repository cannot tell whether newer WAL is still to come.
@@ -52,9 +52,9 @@ Aim aim_of(const Turn& turn) {
 
 void require_member(const Turn& turn, const std::string& name) {
   if (!turn.operation.members.contains(name))
-    throw Failed(fmt::format("{} is no running member of {}: name one of {} with --member",
-                             name.empty() ? "this host" : name, turn.reports.cluster_name,
-                             fmt::join(turn.operation.all(), ", ")));
+    throw Failure(fmt::format("{} is no running member of {}: name one of {} with --member",
+                              name.empty() ? "this host" : name, turn.reports.cluster_name,
+                              fmt::join(turn.operation.all(), ", ")));
 }
 
 std::string target_text(const RecoveryTarget& target) {
@@ -65,7 +65,7 @@ std::string target_text(const RecoveryTarget& target) {
 Rows describe_cluster(PrimaryFacts& (*into)(const Turn&)) {
   const auto as_the_store_knows_it = [into](Turn& turn) {
     const auto system = turn.cluster().system_id();
-    if (!system) throw Failed("the store does not tell which system this cluster is: use `create --from-backup`");
+    if (!system) throw Failure("the store does not tell which system this cluster is: use `create --from-backup`");
     into(turn) = {system->text, turn.cluster().timeline().value};
     into(turn).claimed_timeline = turn.cluster().claimed_timeline.value;
     if (const auto& history = turn.cluster().history; history && !history->lines.empty())
@@ -84,7 +84,7 @@ Rows find_recovery_plan() {
           await_archive().when(may_be_in_last_wal),
           ask_for_plan(),
           Rows{await_archive(), ask_for_plan()}.when(is_beyond_archive).when(has_running_primary),
-          act("in-archive", [](Turn& turn) { throw Failed(recovering_of(turn).beyond); }).when(is_beyond_archive)};
+          act("in-archive", [](Turn& turn) { throw Failure(recovering_of(turn).beyond); }).when(is_beyond_archive)};
 }
 
 }  // namespace matriarch::operations

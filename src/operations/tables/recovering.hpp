@@ -9,7 +9,7 @@ Recovering& recovering_of(const Turn& turn);
 Aim aim_of(const Turn& turn);
 inline constexpr Whom kTheChosenMember{"the chosen member",
                                        [](const Turn& turn) { return Words{recovering_of(turn).member}; }};
-// Throws Failed unless it is among the members.
+// Throws Failure unless it is among the members.
 void require_member(const Turn& turn, const std::string& name);
 
 // Writes to `into` what the primary says of itself; without a primary, the little that the store knows.

@@ -33,7 +33,7 @@ const Renewal& renewal_in(const Operation& operation) {
 Words all_members(const Turn& turn) {
   const Words& names = renewal_of(turn).taking_part;
   for (const auto& entry : turn.cluster().members) {
-    if (!has(names, entry.first.text)) throw Failed(entry.first.text + " has become a member meanwhile");
+    if (!has(names, entry.first.text)) throw Failure(entry.first.text + " has become a member meanwhile");
   }
   return names;
 }
@@ -56,7 +56,7 @@ constexpr Whom kOne{"one member", [](const Turn& turn) { return Words{safely_rea
 void note_members(Turn& turn) {
   Renewal& renewal = renewal_of(turn);
   if (const Words away = checks::members_away(turn.cluster()); !away.empty())
-    throw Failed(
+    throw Failure(
         fmt::format("a member that does not learn the new secrets would be locked out, and these are away: {}\nNothing "
                     "was changed. "
                     "Bring them back, or first run: {{matriarch}} member remove NAME",
@@ -64,10 +64,10 @@ void note_members(Turn& turn) {
   renewal.taking_part.clear();
   for (const auto& entry : turn.cluster().members) {
     if (has(renewal.without, entry.first.text))
-      throw Failed(fmt::format("--without: {} is a member, and every member takes part", entry.first.text));
+      throw Failure(fmt::format("--without: {} is a member, and every member takes part", entry.first.text));
     renewal.taking_part.push_back(entry.first.text);
   }
-  if (renewal.taking_part.empty()) throw Failed("no member of this cluster is there: see `status`");
+  if (renewal.taking_part.empty()) throw Failure("no member of this cluster is there: see `status`");
 }
 
 // Only the follower of a router learns a new password for the console. A PgBouncer of the site's own keeps the old.
@@ -107,7 +107,7 @@ void note_secrets(Turn& turn) {
       obstacles.push_back(name +
                           ": it lacks the new authority or its certificate: run {matriarch} rotate-secrets again");
   }
-  if (!obstacles.empty()) throw Failed(fmt::format("Nothing was changed:\n  {}", fmt::join(obstacles, "\n  ")));
+  if (!obstacles.empty()) throw Failure(fmt::format("Nothing was changed:\n  {}", fmt::join(obstacles, "\n  ")));
   renewal.has_api_password = !one.api.first.empty();
   renewal.has_store_secret = !one.store.first.empty();
   renewal.store_has_authority = one.store_has_authority;
@@ -174,8 +174,8 @@ constexpr const char* kClientsNeed =
 
 void require_nobody_behind(Turn& turn) {
   if (const Words lines = who_is_behind(turn); !lines.empty())
-    throw Failed(fmt::format("Nothing was changed. These still need the new one:\n  {}{}", fmt::join(lines, "\n  "),
-                             renewal_of(turn).routers_behind.empty() ? "" : "\n--without ROUTER cuts a router off"));
+    throw Failure(fmt::format("Nothing was changed. These still need the new one:\n  {}{}", fmt::join(lines, "\n  "),
+                              renewal_of(turn).routers_behind.empty() ? "" : "\n--without ROUTER cuts a router off"));
   if (has_authority(turn))
     turn.say(fmt::format("Members and routers have the new authority. Not seen from here are {}.", kClientsNeed));
 }
@@ -223,8 +223,8 @@ Rows find_common_secret(bool prefers_second) {
       return !mark.empty() && std::ranges::all_of(all, has_it);
     });
     if (common == candidates.end())
-      throw Failed(fmt::format("the members' files have no {} in common",
-                               kWhich == SharedSecret::kApi ? "password for the API" : "embedded.secret"));
+      throw Failure(fmt::format("the members' files have no {} in common",
+                                kWhich == SharedSecret::kApi ? "password for the API" : "embedded.secret"));
     turn.operation.unwritten.kept_mark = *common;
   });
 }
@@ -292,7 +292,7 @@ Rows close_store() {
   // The check of --finish has found nobody behind, but a witness may have gone since.
   const auto may_finish = [](Turn& turn) {
     if (renewal_of(turn).only_finishes && !renewal_of(turn).stores_behind.empty())
-      throw Failed(joined(who_is_behind(turn), "\n"));
+      throw Failure(joined(who_is_behind(turn), "\n"));
   };
   return {ask_stores(), act("behind", may_finish),
           Rows{Rows{find_common_secret<kStore>(true), use_kept_secret<kStore, true>()}.when(by_secret),

@@ -36,9 +36,9 @@ void note_revisions(Turn& turn) {
 void require_newest_file(Turn& turn) {
   const BackupRun& backup = backup_of(turn);
   if (backup.newest_file.empty())
-    throw Failed(fmt::format("pgBackRest has {} on {}: write its file there, or run `backup setup --repo`",
-                             backup.revision > 0 ? "no settings, or those of before the last setup," : "no settings",
-                             fmt::join(backup.lacking, ", ")));
+    throw Failure(fmt::format("pgBackRest has {} on {}: write its file there, or run `backup setup --repo`",
+                              backup.revision > 0 ? "no settings, or those of before the last setup," : "no settings",
+                              fmt::join(backup.lacking, ", ")));
   Words both_ends = backup.lacking;
   both_ends.push_back(backup.newest_file);
   if (turn.operation.unwritten.file_has_secrets) keep_keys_off_the_network(turn, both_ends);
@@ -47,7 +47,7 @@ void require_newest_file(Turn& turn) {
 void begin_survey(Turn& turn) {
   BackupRun& backup = backup_of(turn);
   if (turn.dynamic().backup.stanza.empty())
-    throw Failed("this cluster has no backups yet: see {matriarch} backup setup --help");
+    throw Failure("this cluster has no backups yet: see {matriarch} backup setup --help");
   note_present_members(turn);
   backup.looked_at = turn.now_in_seconds();
   backup.occasion = checks::occasion_for_survey(turn.cluster());
@@ -83,7 +83,7 @@ Texts news_of_survey(const Turn& turn) {
 
 void end_survey(Turn& turn) {
   const BackupRun& backup = backup_of(turn);
-  if (!backup.unread.empty()) throw Failed(backup.unread);
+  if (!backup.unread.empty()) throw Failure(backup.unread);
   if (!backup.doubt.empty()) turn.warn(backup.doubt);
 }
 

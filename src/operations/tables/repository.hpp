@@ -12,8 +12,8 @@ Rows note_backups(std::string name, Texts (*news)(const Turn&));
 Rows compare_tool_files();
 // Members that have no file, or an older one of ours, get the newest.
 Rows share_repository();
-// Throws Failed where the repository's keys would travel to or from these members in clear, unless a `backup setup` has
-// allowed that.
+// Throws Failure where the repository's keys would travel to or from these members in clear, unless a `backup setup`
+// has allowed that.
 void keep_keys_off_the_network(const Turn& turn, const Words& members);
 // Leaves what the repository has in `unwritten`, and notes its summary for `status`. Fails if it cannot be read.
 Rows survey_repository();

@@ -167,8 +167,8 @@ bool has_way_back(const Operation& operation) {
 
 void look_back(Turn& turn) {
   if (!has_way_back(turn.operation))
-    throw Failed("the new timeline has begun: `restore --finish` completes it. The data of before is in " +
-                 restore_of(turn).kept_in);
+    throw Failure("the new timeline has begun: `restore --finish` completes it. The data of before is in " +
+                  restore_of(turn).kept_in);
   if (!turn.operation.trouble.cause.empty()) turn.say("That has failed. Going back:");
   turn.end_steps();
 }
@@ -268,7 +268,7 @@ std::vector<Stage> stages() {
 
 void require_host_of_restore(const model::Cluster& cluster, const std::string& member) {
   if (const model::Member* primary = serving_primary(cluster); primary != nullptr && primary->name.text != member)
-    throw Failed("--member: a cluster that has a primary is restored on its host, " + primary->name.text);
+    throw Failure("--member: a cluster that has a primary is restored on its host, " + primary->name.text);
 }
 
 Table restore_table() {

@@ -79,11 +79,11 @@ Rows when_whole(void (*take)(Turn&, const Seen&)) {
     const std::string why = doubt(turn, seen), waiting = "waiting: " + why;
     if (why.empty()) return take(turn, seen);
     if (turn.reports.waited >= kUntilWhole)
-      throw Failed(fmt::format("stopped after {}{}: {}",
-                               rolling.current.empty() ? "the first look"
-                               : rolling.hands_over    ? "the switchover from "
-                                                       : "the restart of ",
-                               rolling.current, why));
+      throw Failure(fmt::format("stopped after {}{}: {}",
+                                rolling.current.empty() ? "the first look"
+                                : rolling.hands_over    ? "the switchover from "
+                                                        : "the restart of ",
+                                rolling.current, why));
     if (turn.reports.waited >= 3s && std::exchange(turn.operation.doing, waiting) != waiting)
       turn.say(fmt::format("waiting for up to {} s more: {}", (kUntilWhole - turn.reports.waited) / 1s, why));
     turn.look_again(250ms);
@@ -104,7 +104,7 @@ Rows require_that_all_would_start() {
       const std::string why = checks::why_would_not_start(name, checks::read_answer(of_a_matriarch, report.result));
       if (why.empty()) continue;
       if (turn.reports.waited < 3s) return turn.look_again(250ms);
-      throw Failed(why + ". `status` has the next step; when that is mended, run this again");
+      throw Failure(why + ". `status` has the next step; when that is mended, run this again");
     }
   });
 }
@@ -131,7 +131,7 @@ void look_first(Turn& turn, const Seen& seen) {
     turn.say(lost.name + " is lost, and is left out");
   const std::int64_t major = leader_in(turn, seen)->live.server_version / 10000;
   if (!rolling.to.empty() && version_number(rolling.to) / 10000 != major)
-    throw Failed(fmt::format("this cluster runs PostgreSQL {}: another major version is no restart", major));
+    throw Failure(fmt::format("this cluster runs PostgreSQL {}: another major version is no restart", major));
   for (const checks::MemberFacts* member : due_members(turn, seen)) {
     rolling.plan.push_back((member == leader_in(turn, seen) && seen.size() > 1 ? "switch over from " : "restart ") +
                            member->name);
@@ -145,8 +145,8 @@ void look_first(Turn& turn, const Seen& seen) {
 
 void require_done(const RollingRestart& rolling, const checks::MemberFacts& member) {
   if (!has(rolling.done, member.name)) return;
-  if (rolling.to.empty()) throw Failed(member.name + " was not restarted");
-  throw Failed(
+  if (rolling.to.empty()) throw Failure(member.name + " was not restarted");
+  throw Failure(
       fmt::format("{} still runs PostgreSQL {}.{} after its restart: install the new version there, then give the same "
                   "command again",
                   member.name, member.live.server_version / 10000, member.live.server_version % 10000));
@@ -174,7 +174,7 @@ void choose_next(Turn& turn, const Seen& seen) {
   rolling.current = due.front()->name;
   rolling.hands_over = due.front() == leader_in(turn, seen) && seen.size() > 1;
   if (const std::string why = rolling.hands_over ? checks::why_no_standby_is_fit(seen, *due.front()) : ""; !why.empty())
-    throw Failed(fmt::format("no switchover from {}: {}", rolling.current, why));
+    throw Failure(fmt::format("no switchover from {}: {}", rolling.current, why));
   if (done > 0)
     turn.operation.news.seconds_left =
         1 + (turn.reports.now.time_since_epoch() / 1s - turn.operation.began) * std::ssize(due) / done;
@@ -195,8 +195,8 @@ Rows restart_member() {
     const Report& report = turn.reports.by_member.at(rolling.current);
     if (report.status == 503 && model::refusal_in(report.text) == model::ApiRefusal::kRestarting) return;
     if (report.status != 200)
-      throw Failed(fmt::format("the {} failed on {}: {}. `status` tells why; when it is mended, run this again",
-                               rolling.hands_over ? "switchover" : "restart", rolling.current, answer_text(report)));
+      throw Failure(fmt::format("the {} failed on {}: {}. `status` tells why; when it is mended, run this again",
+                                rolling.hands_over ? "switchover" : "restart", rolling.current, answer_text(report)));
     rolling.done.push_back(rolling.current);
     turn.repeat_phase();
   });

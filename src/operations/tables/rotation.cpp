@@ -108,7 +108,7 @@ void leave_to_operator(Turn& turn, const Words& reasons, bool all_try_both) {
 Words chosen_users(const Turn& turn) {
   const auto& logins = turn.operation.unwritten.logins;
   if (!logins.contains(leader_of(turn)))
-    throw Failed("this needs the primary, and the cluster has none that takes part. Nothing was changed");
+    throw Failure("this needs the primary, and the cluster has none that takes part. Nothing was changed");
   Texts meant;
   Words all;
   for (const auto& [name, user] : logins.at(leader_of(turn))) {
@@ -116,11 +116,11 @@ Words chosen_users(const Turn& turn) {
     meant[name] = name;
     all.push_back(name);
   }
-  if (all.empty()) throw Failed("no user of postgresql.authentication has a password");
+  if (all.empty()) throw Failure("no user of postgresql.authentication has a password");
   std::set<std::string> chosen;
   for (const std::string& word : rotation_of(turn).users) {
     if (!meant.contains(word))
-      throw Failed(fmt::format("choose among the cluster's own users with a password: {}", fmt::join(all, ", ")));
+      throw Failure(fmt::format("choose among the cluster's own users with a password: {}", fmt::join(all, ", ")));
     chosen.insert(meant.at(word));
   }
   return chosen.empty() ? all : Words(chosen.begin(), chosen.end());
@@ -157,9 +157,9 @@ void mind_other_streams(const Turn& turn) {
   const std::string text = fmt::format(
       "others than members stream from this cluster, and need the new password too: {}", fmt::join(others, ", "));
   if (renews_all(turn))
-    throw Failed(text + "\nNothing was changed. To end such a stream and lock it out, name it with --without NAME");
+    throw Failure(text + "\nNothing was changed. To end such a stream and lock it out, name it with --without NAME");
   if (!rotation.has_chosen_password)
-    throw Failed(
+    throw Failure(
         text +
         "\nNothing was changed. Choose the password yourself, give it to them, and name it with --password-file");
   turn.warn(text);
@@ -172,17 +172,17 @@ void check(Turn& turn) {
       std::ranges::any_of(turn.reports.by_member, [](const auto& one) { return one.second.status == kNotSupported; });
   if (model::other_site_in(turn.configuration()).exists()) {
     if (renews_all(turn))
-      throw Failed(
+      throw Failure(
           "the other site has the same secrets, and would be locked out. Part the two with `site forget`, renew the "
           "secrets, and invite it anew");
-    if (!model::site_leads(turn.configuration())) throw Failed("run this at the site that has the primary");
+    if (!model::site_leads(turn.configuration())) throw Failure("run this at the site that has the primary");
   }
   if (model::modes_of(turn.cluster()).standby_cluster)
     return leave_to_operator(turn, {"a standby cluster has the passwords of the cluster that it follows"},
                              !has_other_programs);
   if (has_other_programs) return leave_to_operator(turn, silent, false);
   if (!silent.empty())
-    throw Failed(
+    throw Failure(
         fmt::format("a member that does not learn the new password would be locked out:\n  {}\nNothing was changed. "
                     "Bring it back, or leave it to be mended by hand with --without NAME",
                     fmt::join(silent, "\n  ")));
@@ -217,7 +217,7 @@ Rows await_same_passwords() {
     if (turn.reports.waited < model::Milliseconds(rotation_of(turn).timeout_ms))
       return turn.look_again(std::clamp<model::Milliseconds>(turn.reports.waited, 50ms, 2s));
     turn.operation.ending.exit_code = 4;
-    throw Failed(fmt::format("not finished:\n  {}", fmt::join(behind, "\n  ")));
+    throw Failure(fmt::format("not finished:\n  {}", fmt::join(behind, "\n  ")));
   });
 }
 
@@ -240,7 +240,7 @@ Rows send(const char* step, std::string_view whom, const char* done,
   };
   return call(step, whom, requests).as_change().then([done](Turn& turn) {
     for (const auto& [name, report] : turn.reports.by_member) {
-      if (report.status != 200) throw Failed(fmt::format("{}: {}", name, answer_text(report)));
+      if (report.status != 200) throw Failure(fmt::format("{}: {}", name, answer_text(report)));
       turn.say(fmt::format("{}: {}", name, done));
     }
   });
@@ -301,7 +301,7 @@ void require_same_offer(Turn& turn) {
     for (const std::string& user : rotation_of(turn).fresh) {
       const std::string next = about(turn, member, user).next;
       if (next.empty() || next != about(turn, turn.operation.primary, user).next)
-        throw Failed(member + " does not have the new password");
+        throw Failure(member + " does not have the new password");
     }
   }
 }
@@ -318,7 +318,7 @@ void require_stored(Turn& turn) {
   for (const std::string& user : rotation_of(turn).fresh) {
     const UserOfMember told = about(turn, turn.operation.primary, user);
     if (!told.next.empty() && !told.server_has_next)
-      throw Failed("the primary has changed, and the new one has the old passwords");
+      throw Failure("the primary has changed, and the new one has the old passwords");
   }
 }
 
@@ -368,7 +368,7 @@ Rows change_passwords() {
 }
 
 void require_safe_way(const Turn& turn, const std::string& member) {
-  if (!may_send_secrets(turn, member)) throw Failed(fmt::format("the API of {} has no TLS", member));
+  if (!may_send_secrets(turn, member)) throw Failure(fmt::format("the API of {} has no TLS", member));
 }
 
 }  // namespace rotation

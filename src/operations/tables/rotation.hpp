@@ -9,7 +9,7 @@ namespace matriarch::operations::rotation {
 Rows check_logins();
 // All of a rotation as one phase, which a new driver begins anew.
 Rows change_passwords();
-// Throws Failed for a member to which no secret may be sent.
+// Throws Failure for a member to which no secret may be sent.
 void require_safe_way(const Turn& turn, const std::string& member);
 
 }  // namespace matriarch::operations::rotation

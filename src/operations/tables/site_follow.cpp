@@ -29,16 +29,16 @@ void check_own_site(Turn& turn) {
   const model::OtherSite other = model::other_site_in(dynamic);
   const auto remote = turn.dynamic().standby_cluster;
   if (model::site_leads(dynamic))
-    throw Failed(other.exists() ? "this site leads. `site move` hands the primary over"
-                                : "this cluster follows no other: `demote-cluster` names one");
-  if (turn.dynamic().pause) throw Failed("this site is paused: resume it first");
+    throw Failure(other.exists() ? "this site leads. `site move` hands the primary over"
+                                 : "this cluster follows no other: `demote-cluster` names one");
+  if (turn.dynamic().pause) throw Failure("this site is paused: resume it first");
   SiteFollow& follow = follow_of(turn);
   follow.source = remote ? Addresses{remote->host, remote->port} : addresses_of(other.members);
-  if (follow.source.hosts.empty()) throw Failed("standby_cluster names no host");
+  if (follow.source.hosts.empty()) throw Failure("standby_cluster names no host");
   note_present_members(turn);
   Operation& operation = turn.operation;
   for (const std::string& name : follow.without) operation.members.erase(name);
-  if (operation.members.empty()) throw Failed("--without: no member would be left");
+  if (operation.members.empty()) throw Failure("--without: no member would be left");
   const model::Member* leader = turn.cluster().leader_member();
   const bool leader_takes_part = leader != nullptr && operation.members.contains(leader->name.text);
   operation.primary = leader_takes_part ? leader->name.text : operation.all().front();
@@ -51,7 +51,7 @@ void check_own_site(Turn& turn) {
 void require_all_that_may_have_commits(Turn& turn) {
   for (const auto& lost : checks::lost_members(turn.cluster(), std::nullopt)) {
     if (follow_of(turn).had_primary && !has(follow_of(turn).without, lost.name))
-      throw Failed(fmt::format(
+      throw Failure(fmt::format(
           "{0} is away, and may have commits that no other member has. Start it, or give them up with --without {0}",
           lost.name));
   }
@@ -70,7 +70,7 @@ Rows require_pair() {
         if (entry.second.status == 200)
           read_other_site(entry.second.result, model::other_site_in(turn.configuration()));
       } catch (const Forgotten&) {
-        throw Failed(
+        throw Failure(
             "the other site has forgotten this one. Save what you need, `leave` on each host, and have it invited "
             "anew");
       }
@@ -85,7 +85,7 @@ void find_primary(Turn& turn) {
     Words seen;
     for (const SeenServer& one : servers)
       seen.push_back(fmt::format("{}: {}", one.address, one.failure.empty() ? "a standby" : one.failure));
-    throw Failed(fmt::format("the other site has no primary to follow:\n  {}", fmt::join(seen, "\n  ")));
+    throw Failure(fmt::format("the other site has no primary to follow:\n  {}", fmt::join(seen, "\n  ")));
   }
   follow_of(turn).timeline = primary->timeline;
   if (primary->system_id == turn.cluster().initialize) return;
@@ -122,8 +122,8 @@ Rows tell_own_commits(OwnCommitsOrder (*order)(const Turn&)) {
   return ask(step::kFindOwnCommits, kEverybody, order)
       .then([](Turn& turn) { turn.say(own_commits_in_words(turn.results(step::kFindOwnCommits))); })
       .otherwise([](Turn&, const std::string& failure) {
-        throw Failed(failure +
-                     "\nNothing was discarded. To give up whatever only that member has, name it with --without");
+        throw Failure(failure +
+                      "\nNothing was discarded. To give up whatever only that member has, name it with --without");
       })
       .when([](const Turn& turn) { return follow_of(turn).may_have_own_commits && has_same_system(turn.operation); });
 }
@@ -157,7 +157,7 @@ json::object consent(const Turn& turn) {
 }
 
 void require_following(Turn& turn) {
-  if (model::site_leads(turn.configuration())) throw Failed("this site has been promoted meanwhile");
+  if (model::site_leads(turn.configuration())) throw Failure("this site has been promoted meanwhile");
 }
 
 // Its key alone may be from before the change.
@@ -200,7 +200,7 @@ Rows keep_former_data() {
 void await_leader(Turn& turn) {
   const model::Member* leader = turn.cluster().leader_member();
   if (leader != nullptr && leader->replication_state == "streaming") return;
-  if (turn.reports.waited > 5min) throw Failed("the first copy does not stream: `why` tells what it waits for");
+  if (turn.reports.waited > 5min) throw Failure("the first copy does not stream: `why` tells what it waits for");
   turn.look_again();
 }
 
@@ -246,7 +246,7 @@ std::vector<Stage> stages() {
           {kOn, Phase::kJudge, "wait until every member streams", await_members()},
           {kOn, Phase::kEnrol, "tell this site's repository of the new system", enrol(), has_other_system},
           {Way::kTurning, Phase::kLook, "there is none",
-           act("refuse", [](Turn&) { throw Failed("what is discarded cannot be brought back"); })}};
+           act("refuse", [](Turn&) { throw Failure("what is discarded cannot be brought back"); })}};
 }
 
 // Members that are held must not be left so.

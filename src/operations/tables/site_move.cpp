@@ -59,7 +59,7 @@ Rows look() {
   });
 }
 
-// For the `then` of look(). Throws Failed if nobody has shown it.
+// For the `then` of look(). Throws Failure if nobody has shown it.
 model::Cluster seen_site(Turn& turn) {
   Words silences;
   move_of(turn).via.clear();
@@ -73,7 +73,7 @@ model::Cluster seen_site(Turn& turn) {
     move_of(turn).via = name;
     return theirs;
   }
-  throw Failed("the other site does not answer. " + joined(silences, "; "));
+  throw Failure("the other site does not answer. " + joined(silences, "; "));
 }
 
 // It succeeds only if that configuration is still as the last look has shown it.
@@ -94,9 +94,9 @@ bool was_written(const Turn& turn) {
 // ---- the check ----
 
 void check_own_site(Turn& turn) {
-  if (!other_site(turn).exists()) throw Failed("this cluster has no other site: `invite --second-site` makes one");
-  if (!model::site_leads(turn.configuration())) throw Failed("this site does not have the primary");
-  if (turn.dynamic().pause) throw Failed("this site is paused: resume it first");
+  if (!other_site(turn).exists()) throw Failure("this cluster has no other site: `invite --second-site` makes one");
+  if (!model::site_leads(turn.configuration())) throw Failure("this site does not have the primary");
+  if (turn.dynamic().pause) throw Failure("this site is paused: resume it first");
   note_running_members(turn);
 }
 
@@ -105,7 +105,7 @@ void judge_slots(Turn& turn) {
   if (facts.logical_slots.empty()) return;
   const std::string text =
       "the other site lacks these logical slots, whose consumers must begin anew: " + joined(facts.logical_slots, ", ");
-  if (!move_of(turn).may_lose_slots) throw Failed(text + "\nNothing was changed. To go on, add --accept-loss");
+  if (!move_of(turn).may_lose_slots) throw Failure(text + "\nNothing was changed. To go on, add --accept-loss");
   turn.warn(text);
 }
 
@@ -126,7 +126,7 @@ void judge_other_site(Turn& turn) {
   // All of that passes within moments after a change.
   if (!obstacle.empty() && turn.reports.waited < kForReplay) return turn.look_again(250ms);
   if (!obstacle.empty())
-    throw Failed(fmt::format("the other site cannot take over: {}. Nothing was changed", obstacle));
+    throw Failure(fmt::format("the other site cannot take over: {}. Nothing was changed", obstacle));
   move.followers = {theirs.leader_member()->name.text};
   for (const auto& [name, member] : theirs.members) {
     if (!theirs.is_led_by(name) && member.replication_state == "streaming") move.followers.push_back(name.text);
@@ -145,7 +145,7 @@ Rows check() {
   const auto require_login = [](Turn& turn) {
     const Report& report = turn.reports.by_member.begin()->second;
     if (report.status != 200 && report.status != 409)
-      throw Failed("the other site takes no change from this one: " + answer_text(report));
+      throw Failure("the other site takes no change from this one: " + answer_text(report));
   };
   // A member of an earlier release lacks the step, and would not keep the site closed.
   return {act("members", check_own_site),
@@ -160,14 +160,15 @@ Rows check() {
 
 void require_same_primary(const Turn& turn) {
   if (!turn.cluster().is_led_by(model::MemberName(turn.operation.primary)))
-    throw Failed(turn.operation.primary + " has lost the lead");
+    throw Failure(turn.operation.primary + " has lost the lead");
 }
 
 // A primary that is silent is not waited for: the site opens again, and replaces it.
 void require_answer(Turn& turn) {
   const Report& report = turn.reports.by_member.at(turn.operation.primary);
-  if (report.outcome == Report::Outcome::kUnderWay) throw Failed(turn.operation.primary + " does not answer");
-  if (report.outcome == Report::Outcome::kFailed) throw Failed(turn.operation.primary + ": " + first_line(report.text));
+  if (report.outcome == Report::Outcome::kUnderWay) throw Failure(turn.operation.primary + " does not answer");
+  if (report.outcome == Report::Outcome::kFailed)
+    throw Failure(turn.operation.primary + ": " + first_line(report.text));
 }
 
 Rows ask_primary(std::string name, const char* endpoint) {
@@ -183,8 +184,8 @@ Rows await_replay(model::Lsn (*position)(const Turn&), const char* what) {
     const auto lacks_it = [&](const std::string& name) { return answer_of(turn, name).replayed < position(turn); };
     if (lacks_it(followers.front())) {
       if (turn.reports.waited < kForReplay) return turn.look_again(5ms);
-      throw Failed(fmt::format("{} at the other site has not replayed {} within {}", followers.front(), what,
-                               checks::seconds_text(kForReplay)));
+      throw Failure(fmt::format("{} at the other site has not replayed {} within {}", followers.front(), what,
+                                checks::seconds_text(kForReplay)));
     }
     if (turn.reports.waited < 500ms && std::ranges::any_of(followers, lacks_it)) return turn.look_again(5ms);
     std::erase_if(followers, lacks_it);
@@ -194,7 +195,7 @@ Rows await_replay(model::Lsn (*position)(const Turn&), const char* what) {
 Rows prepare() {
   const auto note_position = [](Turn& turn) {
     const checks::Answered primary = answer_of(turn, turn.operation.primary);
-    if (!primary.runs_as_primary()) throw Failed(turn.operation.primary + " does not run as the primary any more");
+    if (!primary.runs_as_primary()) throw Failure(turn.operation.primary + " does not run as the primary any more");
     move_of(turn).written = primary.location;
     move_of(turn).timeline = primary.timeline.value_or(0);
   };
@@ -215,7 +216,7 @@ void await_closing(Turn& turn) {
   if (model::text_at(model::object_at(status, "task"), "kind") == "demote" ||
       model::text_at(model::object_at(status, "verdict"), "rule") == "down-for-other-site")
     return;
-  if (turn.reports.waited > kForReplay) throw Failed(turn.operation.primary + " does not stop its server");
+  if (turn.reports.waited > kForReplay) throw Failure(turn.operation.primary + " does not stop its server");
   turn.look_again(2ms);
 }
 
@@ -223,7 +224,7 @@ void note_last_checkpoint(Turn& turn) {
   require_answer(turn);
   require_same_primary(turn);
   const LastCheckpoint last = turn.result(step::kAwaitLastCheckpoint);
-  if (last.timeline != move_of(turn).timeline) throw Failed(turn.operation.primary + " has been promoted anew");
+  if (last.timeline != move_of(turn).timeline) throw Failure(turn.operation.primary + " has been promoted anew");
   turn.operation.checkpoint = last.lsn;
 }
 
@@ -233,7 +234,7 @@ model::Lsn after_checkpoint(const Turn& turn) {
 
 void release(Turn& turn) {
   if (other_site(turn).closed != Closed::kMoving || turn.dynamic().pause)
-    throw Failed("this site has been opened, paused or superseded meanwhile");
+    throw Failure("this site has been opened, paused or superseded meanwhile");
   move_of(turn).is_released = true;
 }
 
@@ -295,11 +296,11 @@ void judge_before_telling(Turn& turn) {
   json::object theirs;
   try {
     theirs = seen_site(turn).configuration();
-  } catch (const Failed& silence) {
+  } catch (const Failure& silence) {
     return wait_for_other_site(turn, silence.what());
   }
   if (model::site_leads(theirs)) return note_take_over(turn);
-  if (has_renounced(turn, theirs)) throw Failed("the other site has renounced");
+  if (has_renounced(turn, theirs)) throw Failure("the other site has renounced");
 }
 
 json::object promotion(const Turn& turn) {
@@ -328,7 +329,7 @@ void await_new_primary(Turn& turn) {
       return turn.say(
           fmt::format("{} is the primary, {} after the stop began.", primary->name, checks::seconds_text(pause)));
     }
-  } catch (const Failed&) {  // NOLINT(bugprone-empty-catch): it is asked again
+  } catch (const Failure&) {  // NOLINT(bugprone-empty-catch): it is asked again
   }
   if (turn.reports.waited < 1min) return turn.look_again(20ms);
   turn.operation.ending.exit_code = 4;
@@ -342,11 +343,11 @@ void judge_way_back(Turn& turn) {
   json::object theirs;
   try {
     theirs = seen_site(turn).configuration();
-  } catch (const Failed& silence) {
+  } catch (const Failure& silence) {
     if (!has_asked_all) return turn.look_again(10ms);
-    throw Failed(fmt::format("it may have been promoted, and {}", silence.what()));
+    throw Failure(fmt::format("it may have been promoted, and {}", silence.what()));
   }
-  if (model::site_leads(theirs)) throw Failed("the other site has taken over: `site move` brings the primary back");
+  if (model::site_leads(theirs)) throw Failure("the other site has taken over: `site move` brings the primary back");
   if (has_renounced(turn, theirs)) turn.leave_phase();
 }
 
@@ -354,7 +355,7 @@ Rows make_it_renounce() {
   const auto next_term = [](const Turn& turn) { return patch_of_other_site({{"term", move_of(turn).term + 2}}); };
   const auto require_written = [](Turn& turn) {
     if (!was_written(turn))
-      throw Failed("the other site has not renounced: " + answer_text(turn.reports.by_member.begin()->second));
+      throw Failure("the other site has not renounced: " + answer_text(turn.reports.by_member.begin()->second));
   };
   return Rows{look().then(judge_way_back), write_there("renounce", next_term).then(require_written)}.when(
       [](const Turn& turn) { return move_of(turn).is_released; });

@@ -275,12 +275,12 @@ json::object without_other_site(json::object configuration) {
 
 model::Cluster read_other_site(const json::object& answer, const model::OtherSite& own) {
   auto theirs = store::layout::read_public_view(answer);
-  if (!theirs || !theirs->config) throw Failed("it has no configuration yet");
+  if (!theirs || !theirs->config) throw Failure("it has no configuration yet");
   const json::object dynamic = theirs->configuration();
   if (model::other_site_in(dynamic).id != own.id)
     throw Forgotten(model::field_at<std::int64_t>(
         model::object_at(model::object_at(dynamic, "matriarch"), "former_sites"), own.id));
-  if ((model::other_site_in(dynamic).term + own.term) % 2 == 0) throw Failed("that address is of this site now");
+  if ((model::other_site_in(dynamic).term + own.term) % 2 == 0) throw Failure("that address is of this site now");
   return std::move(*theirs);
 }
 

@@ -21,9 +21,9 @@ json::object configuration_of_second_site(model::Cluster first, const model::Pos
 // A site that leads goes on noting its term, by which the forgotten one closes if it comes back.
 json::object without_other_site(json::object configuration);
 
-// The other site in its answer to GET /matriarch/cluster. Throws Failed if that is not the site that `own` names.
-struct Forgotten : Failed {
-  explicit Forgotten(std::int64_t led_with) : Failed("it has forgotten this site"), term(led_with) {}
+// The other site in its answer to GET /matriarch/cluster. Throws Failure if that is not the site that `own` names.
+struct Forgotten : Failure {
+  explicit Forgotten(std::int64_t led_with) : Failure("it has forgotten this site"), term(led_with) {}
   std::int64_t term;  // 0: it did not lead then
 };
 model::Cluster read_other_site(const json::object& answer, const model::OtherSite& own);

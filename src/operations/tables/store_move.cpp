@@ -187,7 +187,7 @@ void await_kept_store(Turn& turn) {
       std::ranges::all_of(all, [&](const auto& entry) { return entry.second.in_use == kept_store(turn); });
   if (all_use_it) return sort_files(turn, all);
   if (turn.reports.waited < 1min) return turn.look_again(100ms);
-  throw Failed("not every member uses " + kept_store(turn) + ": their logs say why");
+  throw Failure("not every member uses " + kept_store(turn) + ": their logs say why");
 }
 
 // Removes the other store from every file. A silent member's file may still have both, so the phase waits for it.
@@ -207,11 +207,11 @@ Rows drop() {
 // ---- the check ----
 
 void note_members(Turn& turn) {
-  if (has_crossed(turn)) throw Failed("the cluster is in " + move_of(turn).to + " already");
+  if (has_crossed(turn)) throw Failure("the cluster is in " + move_of(turn).to + " already");
   require_fit_cluster(turn);
   if (const auto lost = checks::lost_members(turn.cluster(), std::nullopt); !lost.empty())
-    throw Failed(fmt::format("{0} is lost, and would not find the cluster again: start it, or run `member remove {0}`",
-                             lost.front().name));
+    throw Failure(fmt::format("{0} is lost, and would not find the cluster again: start it, or run `member remove {0}`",
+                              lost.front().name));
   move_of(turn).system_id = turn.cluster().initialize.value_or("");
   for (const auto& [name, member] : turn.cluster().members) turn.operation.members[name.text] = member.api_url;
 }
@@ -221,7 +221,7 @@ void tell_beforehand(Turn& turn) {
   const Described all = turn.results(step::kDescribeStores);
   for (const auto& [name, member] : all) {
     if (!member.other.empty() && member.other != move.to)
-      throw Failed(
+      throw Failure(
           fmt::format("{} has a second store already, {}: remove it from {}", name, member.other, member.file));
   }
   complete_section(turn, all);
@@ -253,7 +253,7 @@ Rows check() {
 
 void wait_for(Turn& turn, const std::string& obstacle) {
   const std::string waiting = "    waiting: " + obstacle;
-  if (turn.reports.waited > 30s) throw Failed(obstacle + ". The members' logs say more");
+  if (turn.reports.waited > 30s) throw Failure(obstacle + ". The members' logs say more");
   if (turn.reports.waited > 5s && !has(turn.operation.lines, waiting)) turn.say(waiting);
   turn.look_again(100ms);
 }
@@ -283,7 +283,7 @@ std::string require_unused(const Turn& turn, const model::Cluster& next) {
   const bool is_in_use =
       next.leader || !next.members.empty() || (next.initialize && *next.initialize != move_of(turn).system_id);
   if (is_in_use && !next.is_closed())
-    throw Failed(fmt::format("{} has another cluster named {}", move_of(turn).to, turn.reports.cluster_name));
+    throw Failure(fmt::format("{} has another cluster named {}", move_of(turn).to, turn.reports.cluster_name));
   return {};
 }
 

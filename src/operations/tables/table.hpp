@@ -13,11 +13,11 @@
 namespace matriarch::operations {
 
 // A failure after which nothing is taken back by itself: the operator has to look first.
-struct NeedsOperator : Failed {
-  using Failed::Failed;
+struct NeedsOperator : Failure {
+  using Failure::Failure;
 };
 
-// One look of a row. It changes the operation, and may say where that goes on; a row fails by throwing Failed.
+// One look of a row. It changes the operation, and may say where that goes on; a row fails by throwing Failure.
 struct Turn {
   Operation& operation;
   const Reports& reports;

@@ -94,15 +94,15 @@ void judge_versions(Turn& turn) {
   }
   for (const auto& [name, facts] : described) {
     if (facts.edition != kEditionOfUpgrade)
-      throw Failed(name +
-                   " runs another release of Matriarch than this command: install the same one on every node first");
+      throw Failure(name +
+                    " runs another release of Matriarch than this command: install the same one on every node first");
   }
   if (upgrade.to < upgrade.old.version)  // both have two digits
-    throw Failed("the cluster runs PostgreSQL " + upgrade.old.version + ", and pg_upgrade does not go back");
+    throw Failure("the cluster runs PostgreSQL " + upgrade.old.version + ", and pg_upgrade does not go back");
   if (keeps_back(turn.operation) && !has(turn.operation.standbys(), upgrade.keep_back))
-    throw Failed("--keep-back: " + upgrade.keep_back + " is no standby");
+    throw Failure("--keep-back: " + upgrade.keep_back + " is no standby");
   if (keeps_back(turn.operation) && turn.operation.standbys().size() == 1 && dynamic.synchronous_mode_strict)
-    throw Failed("--keep-back: in strict mode, commits would wait for the only standby");
+    throw Failure("--keep-back: in strict mode, commits would wait for the only standby");
   turn.say("checking every member, while the cluster serves");
 }
 
@@ -123,7 +123,7 @@ void note_obstacle(Turn& turn, const std::string& failure) {
 
 void tell_findings(Turn& turn) {
   MajorUpgrade& upgrade = upgrade_of(turn);
-  if (!upgrade.obstacles.empty()) throw Failed("the upgrade would fail, and nothing was changed:" + upgrade.obstacles);
+  if (!upgrade.obstacles.empty()) throw Failure("the upgrade would fail, and nothing was changed:" + upgrade.obstacles);
   if (!upgrade.old.logical_slots.empty())
     turn.say(fmt::format("These logical slots are drained at the stop, and made anew: {}",
                          fmt::join(upgrade.old.logical_slots, ", ")));
@@ -172,13 +172,13 @@ Rows stop() {
   const auto note_drain = [](Turn& turn) {
     const Stopped stopped = turn.result(step::kStopForUpgrade);
     note_stop(turn, stopped);
-    if (!stopped.objection.empty()) throw Failed(stopped.objection);
+    if (!stopped.objection.empty()) throw Failure(stopped.objection);
     upgrade_of(turn).counters = stopped.counters;
   };
   const auto require_way_back = [](Turn& turn) {
     for (const auto& [name, stopped] : turn.results(step::kStop)) {
       if (stopped.checkpoint != turn.operation.checkpoint)
-        throw Failed(name + " lacks the last WAL, and would be no way back");
+        throw Failure(name + " lacks the last WAL, and would be no way back");
     }
   };
   return {act("note-time", [](Turn& turn) { upgrade_of(turn).stopped_at = turn.now_in_seconds(); }),
@@ -245,7 +245,7 @@ void judge_statistics(Turn& turn) {
   upgrade.damage = !made.damage.empty();
   if (upgrade.damage && !is_accepted) {
     turn.operation.finishes = false;  // that was said before anybody knew
-    throw Failed(
+    throw Failure(
         fmt::format("PostgreSQL finds data damaged. Repair it{}; `upgrade-major --finish` completes the upgrade in "
                     "spite of it:\n{}",
                     keeps_back(turn.operation) ? ", or go back with --rollback" : "", fmt::join(made.damage, "\n")));
@@ -357,7 +357,7 @@ void choose_way_back(Turn& turn) {
     return turn.take(Way::kBack);
   }
   if (!was_asked_for || !has_kept_standby(turn.operation))
-    throw Failed(
+    throw Failure(
         "the new version has run on the data, and no standby is kept back: `upgrade-major --finish` completes the "
         "upgrade");
 }
@@ -366,7 +366,7 @@ void require_consent(Turn& turn) {
   const MajorUpgrade& upgrade = upgrade_of(turn);
   for (const auto& entry : turn.cluster().members) {
     if (!turn.operation.members.contains(entry.first.text))
-      throw Failed(entry.first.text + " has joined since the upgrade: let it `leave` first");
+      throw Failure(entry.first.text + " has joined since the upgrade: let it `leave` first");
   }
   const std::string losses = fmt::format(
       "{} has the data as it was at {}. All that was committed since is lost.\nA rollback {}\n"
@@ -374,7 +374,7 @@ void require_consent(Turn& turn) {
       "tablespaces.",
       upgrade.keep_back, upgrade.stopped_at, kLossesOfRollback, turn.operation.began);
   turn.operation.rollback.needs_consent = !turn.operation.accepts_loss && !turn.operation.is_dry_run;
-  if (turn.operation.rollback.needs_consent) throw Failed(losses);
+  if (turn.operation.rollback.needs_consent) throw Failure(losses);
   turn.say(losses);
   turn.end_steps();
 }

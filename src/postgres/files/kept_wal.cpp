@@ -56,15 +56,15 @@ std::uintmax_t make_room(const fs::path& for_directory, std::uintmax_t wanted) {
 KeptWal keep_wal(const fs::path& data, const model::HistoryLine& fork, model::Lsn end) {
   const std::vector<fs::path> files = wal_between(data, fork, end);
   KeptWal kept{data / kKeptFiles / fmt::format("wal-{}-{:X}", fork.timeline.value, fork.lsn.value)};
-  require(system::make_private_directory(data / kKeptFiles));
+  model::must(system::make_private_directory(data / kKeptFiles));
   remove_ours(kept.directory);  // of an attempt that failed
   std::uintmax_t room = make_room(kept.directory, bytes_of(files));
   for (const fs::path& file : files) {
     if (fs::file_size(file) > room) break;
     room -= fs::file_size(file);
-    require(system::make_private_directory(kept.directory));
+    model::must(system::make_private_directory(kept.directory));
     fs::copy_file(file, kept.directory / file.filename());
-    require(system::sync_path(kept.directory / file.filename()));
+    model::must(system::sync_path(kept.directory / file.filename()));
     ++kept.files;
   }
   kept.left_out = files.size() - kept.files;

@@ -31,7 +31,7 @@ void move_aside(const fs::path& path, const std::string& suffix) {
 }
 
 void remove_all_files_of_server(const fs::path& data) {
-  if (const std::string obstacle = mount_in_the_way(data); !obstacle.empty()) throw std::runtime_error(obstacle);
+  if (const std::string obstacle = mount_in_the_way(data); !obstacle.empty()) throw model::Failure(obstacle);
   // What has no control file, or cannot lose it, is removed all the same; only the end of an interrupted removal is
   // then the operator's.
   (void)system::rename_durably(data.string() + kControlFile, data / kRemovalFile);
@@ -44,10 +44,10 @@ void remove_all_files_of_server(const fs::path& data) {
   for (const fs::path& entry : entries_of(data)) {
     const std::string name = entry.filename();
     if (name == kRemovalFile || !mounts_below(entry).empty()) continue;
-    if (is_configuration_of_server(name)) require(keep_replaced_file(data, entry));
+    if (is_configuration_of_server(name)) model::must(keep_replaced_file(data, entry));
     if (is_replaced_with_data(name) && !is_anchored(entry)) remove_ours(entry);
   }
-  require(system::write_atomically(data / kCopyOwed, ""));
+  model::must(system::write_atomically(data / kCopyOwed, ""));
   fs::remove(data / kRemovalFile);
   if (entries_of(data).size() > 1) return;
   fs::remove(data / kCopyOwed);
@@ -66,10 +66,6 @@ FileResult attempt(const std::function<void()>& work) {
   } catch (const std::runtime_error& error) {
     return std::unexpected(error.what());
   }
-}
-
-void require(const system::SystemResult<void>& done) {
-  if (!done) throw std::runtime_error(done.error().message());
 }
 
 fs::path real_path(const fs::path& path) {
@@ -148,8 +144,8 @@ bool has_unlogged_rows(const fs::path& data) {
 void remove_ours(const fs::path& path) {
   if (path.empty()) return;
   if (const auto mounts = mounts_below(path); !mounts.empty())
-    throw std::runtime_error(fmt::format("{} is not removed, because something is mounted at {}: unmount it",
-                                         path.string(), mounts.front().string()));
+    throw model::Failure(fmt::format("{} is not removed, because something is mounted at {}: unmount it", path.string(),
+                                     mounts.front().string()));
   fs::remove_all(path);
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "model/failure.hpp"
 #include "postgres/files/data_directory.hpp"
 #include "postgres/files/server_state.hpp"
 #include "system/error.hpp"
@@ -18,8 +19,6 @@ namespace matriarch::postgres {
 
 // What `work` throws, as an error.
 FileResult attempt(const std::function<void()>& work);
-// Throws the error.
-void require(const system::SystemResult<void>& done);
 
 // With all links resolved, also one that leads nowhere.
 std::filesystem::path real_path(const std::filesystem::path& path);

@@ -58,7 +58,7 @@ model::Result<Vacated, std::string> vacate(const std::string& data_directory) {
 FileResult put_back(const std::string& data_directory, const Vacated& vacated) {
   return remove_with_the_rest(data_directory, vacated.left).and_then([&] {
     return attempt([&] {
-      if (vacated.is_aside) require(system::rename_durably(aside_of(data_directory), data_directory));
+      if (vacated.is_aside) model::must(system::rename_durably(aside_of(data_directory), data_directory));
     });
   });
 }

@@ -56,10 +56,10 @@ void take_back(const fs::path& work, const fs::path& home, const IsOurs& is_ours
     if (!is_ours(entry.filename())) continue;
     if (is_lent(place)) fs::remove(place);
     if (is_there(place) && fs::is_directory(entry) && !fs::is_empty(place))
-      throw std::runtime_error(fmt::format("{} is in the way of {}: move it away", place.string(), entry.string()));
+      throw model::Failure(fmt::format("{} is in the way of {}: move it away", place.string(), entry.string()));
     fs::rename(entry, place);
   }
-  require(system::sync_path(home));
+  model::must(system::sync_path(home));
 }
 
 // What a hidden directory has besides lent files is a copy that was not finished.
@@ -71,7 +71,7 @@ void remove_work_in(const fs::path& home) {
 // An empty hidden directory in that place.
 fs::path make_work_in(const fs::path& home, const fs::path& like) {
   remove_work_in(home);
-  require(system::make_private_directory(home));
+  model::must(system::make_private_directory(home));
   fs::create_directory(home / kWork, like);
   return home / kWork;
 }
@@ -80,7 +80,7 @@ void require_free(const fs::path& location, const fs::path& data, const std::str
   const auto there = directories_of_version(location, version);
   const auto is_it = [&](const auto& link) { return link.second == real_path(location); };
   if (there.empty() || std::ranges::any_of(links_of(data), is_it)) return;
-  throw std::runtime_error(
+  throw model::Failure(
       fmt::format("{} does not belong to the data in {}, and the source has a tablespace there. If no server uses it, "
                   "move it away",
                   there.front().string(), data.string()));
@@ -124,7 +124,7 @@ std::vector<fs::path> take_back_tablespaces(const fs::path& data) {
       spent.push_back(take_back_behind(link, there, is_ours));
     }
   }
-  require(system::sync_path(own));
+  model::must(system::sync_path(own));
   return spent;
 }
 
@@ -182,10 +182,10 @@ void enter(const fs::path& data, const Tablespaces& of_source, const std::string
   }
   fs::create_directory_symlink(make_work_in(real_path(data / "pg_wal"), data), next / "pg_wal");
   const std::string quoted = boost::replace_all_copy(boost::replace_all_copy(configuration, "\\", "\\\\"), "'", "''");
-  require(
+  model::must(
       system::write_atomically(next / "postgresql.conf", fmt::format("{}include '{}'\n", kOwnConfiguration, quoted)));
-  require(system::sync_path(next / "pg_tblspc"));
-  require(system::rename_durably(next, data / kWork));
+  model::must(system::sync_path(next / "pg_tblspc"));
+  model::must(system::rename_durably(next, data / kWork));
 
   for (const fs::path& entry : entries_of(data / "pg_tblspc")) {
     const bool is_in_place = !fs::is_symlink(entry) && to_number<std::uint32_t>(entry.filename().native());
@@ -241,11 +241,11 @@ model::Result<CopyPlan, std::string> prepare_copy(const std::string& data_direct
   CopyPlan plan;
   const FileResult prepared = attempt([&] {
     const fs::path data = real_path(data_directory);
-    if (const std::string obstacle = mount_in_the_way(data); !obstacle.empty()) throw std::runtime_error(obstacle);
+    if (const std::string obstacle = mount_in_the_way(data); !obstacle.empty()) throw model::Failure(obstacle);
     leave(data);
     plan = {.target = data / kUnfinished, .has_made_data_directory = !fs::exists(data)};
     remove_unfinished_copy(data);
-    require(system::make_private_directory(plan.target));
+    model::must(system::make_private_directory(plan.target));
     // For a source that does not tell its tablespaces.
     for (const fs::path& link : wishes.locations.empty() ? entries_of(data / "pg_tblspc") : std::vector<fs::path>()) {
       if (fs::is_symlink(link)) wishes.locations.emplace(target_of(link), target_of(link));
@@ -280,7 +280,7 @@ FileResult finish_copy(const CopyPlan& plan, const std::string& data_directory) 
   return remove_data(data_directory).and_then([&] {
     return attempt([&] {
       const fs::path data = real_path(data_directory);
-      require(system::rename_durably(plan.target, data / kWork));
+      model::must(system::rename_durably(plan.target, data / kWork));
       leave(data);
       // Those that the source turned out not to have.
       for (const auto& moved : plan.moved_tablespaces) remove_ours(moved.second);

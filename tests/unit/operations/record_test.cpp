@@ -130,7 +130,7 @@ TEST(Record, OfALaterVersionIsRefused) {
   for (const char* text : {R"({"format":3,"kind":"restore"})", R"({"format":2,"kind":"resharding"})",
                            R"({"format":2,"kind":"restore","phase":"dance"})",
                            R"({"format":2,"kind":"restore","way":"back","phase":"cross"})"})
-    EXPECT_THAT([&] { read_text(text); }, testing::ThrowsMessage<Failed>(HasSubstr("another version of Matriarch")))
+    EXPECT_THAT([&] { read_text(text); }, testing::ThrowsMessage<Failure>(HasSubstr("another version of Matriarch")))
         << text;
 }
 
@@ -149,7 +149,7 @@ TEST(Record, WithAnyValueUnderAnyKeyIsReadOrRefused) {
     try {
       const json::object again = write_record(read_record(record).value_or(Operation()));
       EXPECT_EQ(again.at("format"), 2) << seed;
-    } catch (const Failed& failure) {
+    } catch (const Failure& failure) {
       EXPECT_THAT(failure.what(), HasSubstr("another version of Matriarch")) << seed;
     }
   }

@@ -76,7 +76,7 @@ class Chronicle {
       return fmt::format(
           "{} {} {}", found.backup.label, found.line.timeline,
           found.last_commit ? std::to_string(found.last_commit->time_since_epoch() / std::chrono::minutes(1)) : "-");
-    } catch (const Failed& refusal) {
+    } catch (const Failure& refusal) {
       return refusal.what();
     }
   }

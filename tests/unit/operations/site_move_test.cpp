@@ -300,7 +300,7 @@ TEST(SitePair, ASiteDoesNotTakeItselfForTheOther) {
   const auto [first, second] = two_sites("{}");
   const model::OtherSite other = model::other_site_in(first.configuration);
   EXPECT_NO_THROW(read_other_site(store::layout::public_view(second.view()), other));
-  EXPECT_THROW(read_other_site(store::layout::public_view(first.view()), other), Failed);
+  EXPECT_THROW(read_other_site(store::layout::public_view(first.view()), other), Failure);
 }
 
 bool opens_after_it_was_forgotten(bool by_promoted_site) {

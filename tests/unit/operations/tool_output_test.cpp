@@ -55,7 +55,7 @@ TEST(ToolOutput, CommitsAndRestorePointsAreFoundInWal) {
   EXPECT_EQ(mark("COMMIT_PREPARED 730: 2030-05-29 12:32:00.000456 UTC", Mark::Kind::kCommit)->time, time);
   EXPECT_FALSE(mark("ABORT 2030-05-29 12:32:00.000456 UTC", Mark::Kind::kCommit));
   EXPECT_EQ(mark("RESTORE_POINT before 7", Mark::Kind::kRestorePoint)->name, "before 7");
-  EXPECT_THROW(mark("COMMIT 29.05.2030", Mark::Kind::kCommit), Failed);
+  EXPECT_THROW(mark("COMMIT 29.05.2030", Mark::Kind::kCommit), Failure);
 }
 
 TEST(ToolOutput, ANewTablespaceHasItsPath) {

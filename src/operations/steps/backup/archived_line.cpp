@@ -9,7 +9,7 @@ namespace {
 std::optional<Mark> if_readable(const std::function<std::optional<Mark>()>& find) {
   try {
     return find();
-  } catch (const Failed&) {
+  } catch (const Failure&) {
     return std::nullopt;
   }
 }

@@ -65,7 +65,7 @@ class ArchivedWal {
     if (!failure.empty() && files.size() > 1) failure = failure_of([&] { marks = dump({files.front()}, kind); });
     const bool is_inside_one_record = mentions(failure, "could not find a valid record after");
     if (!failure.empty() && !is_inside_one_record)
-      throw Failed(fmt::format("the archive's {} is damaged: {}", files.front(), failure));
+      throw Failure(fmt::format("the archive's {} is damaged: {}", files.front(), failure));
     if (kind != Mark::Kind::kAny) known_[key] = marks;
     return marks;
   }
@@ -89,8 +89,8 @@ class ArchivedWal {
       control = control_in(place() / "empty");
     }
     if (control.empty())
-      throw Failed(fmt::format("the backups are of PostgreSQL {}, and {} has another version", version_,
-                               node_.bin_dir().string()));
+      throw Failure(fmt::format("the backups are of PostgreSQL {}, and {} has another version", version_,
+                                node_.bin_dir().string()));
     fs::create_directory(place() / "global");
     must(system::write_atomically(place() / "global/pg_control", control));
     must(system::write_atomically(place() / "PG_VERSION", version_));
@@ -142,7 +142,7 @@ class ArchivedWal {
     // it as it is, so it may end early without being damaged.
     const bool is_unfinished = last_of_former_timelines_.contains(files.back()) && tells_of_the_end(failure);
     if (!failure.empty() && !is_unfinished && !(tells_of_the_end(failure) && ends_with_shutdown(files)))
-      throw Failed(failure);
+      throw Failure(failure);
     std::vector<Mark> marks;
     std::ifstream records(place() / "records");
     for (std::string line; std::getline(records, line);) {
@@ -194,7 +194,7 @@ std::optional<Mark> parse_mark(std::string_view line, Mark::Kind kind) {
                         ? std::nullopt
                         : model::parse_timestamp(std::string(said.substr(zone - kLengthOfTime, kLengthOfTime)) + "Z");
   if (!time)
-    throw Failed("pg_waldump has printed a commit whose time cannot be read: " + std::string(said.substr(0, 80)));
+    throw Failure("pg_waldump has printed a commit whose time cannot be read: " + std::string(said.substr(0, 80)));
   return Mark{record->lsn, *time};
 }
 

@@ -32,7 +32,7 @@ json::object options_of_server(const Node& node) {
   json::object server{
       {"pg1-path", own.data_dir}, {"pg1-port", std::to_string(own.port)}, {"pg1-user", own.superuser.username}};
   const std::string sockets = ask_one(node.login(), "SHOW unix_socket_directories");
-  if (sockets.empty()) throw Failed("pgBackRest needs a Unix socket: set unix_socket_directories");
+  if (sockets.empty()) throw Failure("pgBackRest needs a Unix socket: set unix_socket_directories");
   server["pg1-socket-path"] = real_path(node.data() / postgres::trim(postgres::split(sockets, ',').front())).string();
   return server;
 }
@@ -121,7 +121,7 @@ void await_archive(const Node& node) {
     if (std::exchange(archived, now[2]) != now[2]) wait.renew();
     wait.tell("waiting for the archiver to reach " + before[0]);
   }
-  throw Failed(fmt::format("its archiver does not get {} into the repository: see `status`", before[0]));
+  throw Failure(fmt::format("its archiver does not get {} into the repository: see `status`", before[0]));
 }
 
 // `primary` was described before the repository is looked at, so all that it had archived must be there.
@@ -182,16 +182,16 @@ Taken take(const Node& node, const TakeOrder& order) {
   const system::Fd lock = node.lock("backup");
   const auto tool = backup_tool(node);
   constexpr const char* kFull = "the repository is full, and `backup expire` makes room";
-  if (tool->lacks_room()) throw Failed(kFull);
+  if (tool->lacks_room()) throw Failure(kFull);
   const std::string failure = failure_of([&] { tool->take(order); });
   if (!failure.empty() && (tells_of_no_room(failure) || tool->lacks_room()))
-    throw Failed(fmt::format("{}: {}", kFull, failure));
-  if (!failure.empty()) throw Failed(failure);
+    throw Failure(fmt::format("{}: {}", kFull, failure));
+  if (!failure.empty()) throw Failure(failure);
   const std::vector<Backup> backups = tool->stanza().backups;
-  if (backups.empty()) throw Failed("pgBackRest has ended well, but the repository has no backup");
+  if (backups.empty()) throw Failure("pgBackRest has ended well, but the repository has no backup");
   const Backup& taken = backups.back();
   if (!taken.lacks.empty())
-    throw Failed(fmt::format("the backup {} is of no use: {}. Take a full one", taken.label, taken.flaw()));
+    throw Failure(fmt::format("the backup {} is of no use: {}. Take a full one", taken.label, taken.flaw()));
   const std::string unexpired = failure_of([&] {
     if (taken.has_damaged_pages || !order.expires) return;
     const Retention retention = tool->retention();
@@ -212,7 +212,7 @@ void expire(const Node& node, const ExpireOrder& order) {
   const std::vector<Backup> backups = tool->stanza().backups;
   const auto oldest = std::ranges::find(backups, order.oldest_kept, &Backup::label);
   if (oldest == backups.end() || oldest->type != "full" || !oldest->flaw().empty())
-    throw Failed(fmt::format("{} is no sound full backup any more, so nothing has expired", order.oldest_kept));
+    throw Failure(fmt::format("{} is no sound full backup any more, so nothing has expired", order.oldest_kept));
   tool->expire(static_cast<std::size_t>(std::ranges::count(oldest, backups.end(), "full", &Backup::type)));
 }
 

@@ -1,4 +1,4 @@
-// What Matriarch needs of a backup program. Everything throws Failed.
+// What Matriarch needs of a backup program. Everything throws Failure.
 #pragma once
 
 #include <memory>

@@ -39,7 +39,7 @@ std::function<void()> watch_over(const std::string& lender) {
       run({"pgbackrest", "server-ping", "--io-timeout=15", fmt::format("--tls-server-port={}", kLendingPort), lender});
     });
     if (!failure.empty())
-      throw Failed(fmt::format("the standby at {} has stopped lending its files: {}", lender, failure));
+      throw Failure(fmt::format("the standby at {} has stopped lending its files: {}", lender, failure));
   };
 }
 
@@ -58,7 +58,7 @@ std::string annotation_of(const Words& members) {
 class PgBackRest final : public BackupTool {
  public:
   explicit PgBackRest(const Node& node) : node_(node), stanza_(node.settings.dynamic.backup.stanza) {
-    if (stanza_.empty()) throw Failed("this cluster has no backups yet: see `matriarch backup setup --help`");
+    if (stanza_.empty()) throw Failure("this cluster has no backups yet: see `matriarch backup setup --help`");
   }
 
   void enrol(bool was_upgraded) override {
@@ -74,11 +74,11 @@ class PgBackRest final : public BackupTool {
     if (node_.settings.dynamic.standby_cluster) words.emplace_back("--no-online");
     const std::string failure = failure_of([&] { with_server(words); });
     if (mentions(failure, "do not match the database"))
-      throw Failed(fmt::format("the repository has another cluster under the name {}: choose another place or --stanza",
-                               stanza_));
+      throw Failure(fmt::format(
+          "the repository has another cluster under the name {}: choose another place or --stanza", stanza_));
     if (mentions(failure, "unexpected control version"))
-      throw Failed("pgBackRest does not know this version of PostgreSQL: install a newer one");
-    if (!failure.empty()) throw Failed(failure);
+      throw Failure("pgBackRest does not know this version of PostgreSQL: install a newer one");
+    if (!failure.empty()) throw Failure(failure);
   }
 
   void enrol_stopped(const fs::path& data) override {
@@ -202,7 +202,7 @@ class PgBackRest final : public BackupTool {
   Contents contents(const std::string& system_id) override {
     const Stanza all = stanza();
     if (all.systems.empty())
-      throw Failed(
+      throw Failure(
           fmt::format("the repository has nothing of {}: is it mounted, and is that the stanza's name?", stanza_));
     Contents contents{.system_id = system_id};
     for (const System& system : all.systems) {
@@ -216,7 +216,7 @@ class PgBackRest final : public BackupTool {
         contents.timelines_after_other_system.insert(*next);
     }
     if (contents.version.empty())
-      throw Failed(fmt::format("the repository has another cluster under the name {}", stanza_));
+      throw Failure(fmt::format("the repository has another cluster under the name {}", stanza_));
     std::ranges::copy_if(all.backups, std::back_inserter(contents.backups),
                          [&](const Backup& one) { return one.system_id == system_id && one.stop.known(); });
     for (const Backup& one : all.backups) {
@@ -262,7 +262,7 @@ class PgBackRest final : public BackupTool {
     for (int attempt = 1;; ++attempt) {
       const std::string failure = failure_of([&] { call(words, kPatienceWithRepository); });
       if (failure.empty()) return;
-      if (attempt == kAttempts) throw Failed(fmt::format("the archive's {} cannot be read: {}", name, failure));
+      if (attempt == kAttempts) throw Failure(fmt::format("the archive's {} cannot be read: {}", name, failure));
       std::this_thread::sleep_for(std::chrono::seconds(attempt));
     }
   }
@@ -314,7 +314,7 @@ class PgBackRest final : public BackupTool {
     const std::string mark = postgres::mark_of_successor(node_.settings.dynamic.backup.generation);
     for (const System& system : parse_info(read({"--repo=1", "--output=json", "info"}, limit)).systems) {
       if (list({"--filter=^matriarch", fmt::format("archive/{}/{}", stanza_, system.directory)}, limit).contains(mark))
-        throw Failed(
+        throw Failure(
             "a cluster that was made from these backups has taken the repository over, so this one writes nothing "
             "there. Stop it for good, or give it another with `backup setup --repo`");
     }
@@ -355,7 +355,7 @@ class PgBackRest final : public BackupTool {
                                     .on_error_line = [&](std::string_view line) { errors.append(line) += '\n'; }});
     const std::string said = errors + output;
     if (const auto at = said.find("invalid option"); at != std::string::npos)
-      throw Failed("pgBackRest: " + said.substr(at, said.find('\n', at) - at));
+      throw Failure("pgBackRest: " + said.substr(at, said.find('\n', at) - at));
   }
 
   bool has_repository_host() const { return own_file().options.contains("repo1-host"); }
@@ -396,7 +396,7 @@ class PgBackRest final : public BackupTool {
   Words on_repository_host(Words words) const {
     const json::object options = own_file().options;
     if (text_at(options, "repo1-host-type") == "tls")
-      throw Failed("the repository host is reached by TLS, not by ssh: take backups there");
+      throw Failure("the repository host is reached by TLS, not by ssh: take backups there");
     const std::string user = text_at(options, "repo1-host-user");
     Words line{"ssh",
                "-oBatchMode=yes",
@@ -424,7 +424,7 @@ class PgBackRest final : public BackupTool {
       run_into(scratch.path() / "output", command(std::move(words)),
                {.environment = own_environment(), .limit = limit});
     });
-    if (!failure.empty()) throw Failed("the repository cannot be read: " + failure);
+    if (!failure.empty()) throw Failure("the repository cannot be read: " + failure);
     return must(system::read_file(scratch.path() / "output", 1U << 30U));
   }
 
@@ -444,7 +444,7 @@ class PgBackRest final : public BackupTool {
     }
     const Listing listing = list({"--recurse", directory});
     if (!manifest && !unread.empty() && listing.contains("backup.manifest.copy") && !tells_of_bad_file(unread))
-      throw Failed(unread);
+      throw Failure(unread);
     backup.lacks = manifest ? what_lacks(*manifest, listing) : "manifest";
     if (manifest) backup.tablespaces = manifest->tablespaces;
   }
@@ -452,7 +452,7 @@ class PgBackRest final : public BackupTool {
   const model::TlsFiles& member_tls() const {
     const model::TlsFiles& tls = node_.settings.restapi.tls;
     if (!tls.enabled() || tls.cafile.empty())
-      throw Failed("restapi has no certfile and cafile, by which the two would know each other");
+      throw Failure("restapi has no certfile and cafile, by which the two would know each other");
     return tls;
   }
 

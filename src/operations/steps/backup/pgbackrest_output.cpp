@@ -14,7 +14,7 @@ namespace {
 
 void require_decrypted(std::string_view said) {
   if (mentions(said, "CryptoError") || mentions(said, "FormatError"))
-    throw Failed(
+    throw Failure(
         "the repository cannot be decrypted: its passphrase (MATRIARCHCTL_BACKUP_PASSPHRASE) is missing or wrong, or "
         "it is not encrypted at all");
 }
@@ -28,7 +28,7 @@ json::value document_in(std::string_view text) {
   json::value document = json::parse(text, error, {}, options);
   if (!error) return document;
   require_decrypted(text);  // it quotes what it has made of the bytes, and not as JSON
-  throw Failed("pgBackRest has printed no JSON: " + error.message());
+  throw Failure("pgBackRest has printed no JSON: " + error.message());
 }
 
 Backup read_backup(const json::object& entry) {
@@ -64,7 +64,7 @@ void require_readable(const json::object& status) {
   if (status.at("code") != kOtherError) return;
   const std::string said = text_at(status, "message");
   require_decrypted(said);
-  throw Failed("the repository cannot be read: " + postgres::one_line(said.substr(0, said.find("\nHINT"))));
+  throw Failure("the repository cannot be read: " + postgres::one_line(said.substr(0, said.find("\nHINT"))));
 }
 
 }  // namespace

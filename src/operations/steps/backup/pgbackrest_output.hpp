@@ -19,7 +19,7 @@ struct Stanza {
 
 inline constexpr std::string_view kMembersAnnotation = "matriarch-members", kTrialAnnotation = "matriarch-trial";
 
-// Of `info --output=json`. Throws Failed, with the remedy, if it tells that the repository cannot be read.
+// Of `info --output=json`. Throws Failure, with the remedy, if it tells that the repository cannot be read.
 Stanza parse_info(std::string_view text);
 // Of the same, asked of all repositories: those after the first that have no backup.
 std::vector<int> parse_idle_repositories(std::string_view text);

@@ -11,8 +11,8 @@
 namespace matriarch::operations {
 
 // The backup's own files are missing or wrong. It is no failure of room, network or archive.
-struct DamagedBackup : Failed {
-  using Failed::Failed;
+struct DamagedBackup : Failure {
+  using Failure::Failure;
 };
 
 struct Backup {

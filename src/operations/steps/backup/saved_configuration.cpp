@@ -43,7 +43,7 @@ Words words_of_rule(std::string_view line) {
 
 fs::path file_named(const std::string& word, const fs::path& in, int depth) {
   constexpr int kDeepest = 10;  // as for PostgreSQL
-  if (depth >= kDeepest) throw Failed(in.string() + " names files that name it again");
+  if (depth >= kDeepest) throw Failure(in.string() + " names files that name it again");
   return in.parent_path() / boost::erase_all_copy(word, "\"");
 }
 
@@ -85,7 +85,7 @@ std::string written_out(const fs::path& file, int depth = 0) {
     } else {
       for (const std::string& word : line) {
         const Words names = names_for(word, file, depth);
-        if (names.empty()) throw Failed(fmt::format("{} in {} names nobody", word, file.string()));
+        if (names.empty()) throw Failure(fmt::format("{} in {} names nobody", word, file.string()));
         whole += (word == "," || whole.ends_with(',') ? "" : " ") + joined(names, ",");
       }
       whole += '\n';
@@ -130,8 +130,8 @@ std::optional<SavedConfiguration> saved_configuration(BackupTool& tool) {
   if (found == notes.end()) return std::nullopt;
   const json::object saved = model::read_json_object(tool.read_note(found->second), 16U << 20U);
   if (model::object_at(saved, "dynamic").empty())
-    throw Failed(fmt::format("the repository's {} is damaged: move it away to begin with the backup's configuration",
-                             found->second));
+    throw Failure(fmt::format("the repository's {} is damaged: move it away to begin with the backup's configuration",
+                              found->second));
   return decode<SavedConfiguration>(saved);
 }
 

@@ -1,5 +1,5 @@
 // The cluster's configuration in its repository. The primary sends it there at each change, for a backup has only that
-// of its own day. Everything throws Failed.
+// of its own day. Everything throws Failure.
 #pragma once
 
 #include "operations/steps/backup/backup_tool.hpp"

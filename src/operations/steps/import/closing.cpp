@@ -62,7 +62,7 @@ void end_all_sessions(const Sides& sides, Session& server, const system::Wait& p
   for (system::Wait wait(system::kNoLimit, 1ms); wait.again();) {
     may_be_on_the_way = may_be_on_the_way && !server.ask(beginning).empty();
     if (end_sessions(server, sides.order.databases) == 0 && !may_be_on_the_way) return;
-    if (pause.is_over()) throw Failed(fmt::format("sessions at {} have not ended", title_of(sides.order.open)));
+    if (pause.is_over()) throw Failure(fmt::format("sessions at {} have not ended", title_of(sides.order.open)));
   }
 }
 
@@ -87,12 +87,13 @@ void prove_silence(Database& database, const std::string& quiet_from, const std:
   const Side open = database.sides.order.open;
   const std::string look = fmt::format(kHasReceived, database.slot, upto);
   for (system::Wait wait(system::kNoLimit, 1ms); wait.again() && database.closed().ask(look).empty();) {
-    if (limit.is_over()) throw Failed(fmt::format("{}: {} has not caught up", database.name, title_of(other(open))));
+    if (limit.is_over()) throw Failure(fmt::format("{}: {} has not caught up", database.name, title_of(other(open))));
   }
   if (database.closed().ask_one(
           fmt::format("SELECT '{}'::pg_lsn > '{}'", database.last_applied(other(open)), quiet_from)) == "t")
-    throw Failed(fmt::format("somebody has written to {} on {} after it was closed. These roles can: {}", database.name,
-                             title_of(open), joined(never_locked_out(database.sides, database.open()), ", ")));
+    throw Failure(fmt::format("somebody has written to {} on {} after it was closed. These roles can: {}",
+                              database.name, title_of(open),
+                              joined(never_locked_out(database.sides, database.open()), ", ")));
 }
 
 }  // namespace
@@ -166,7 +167,7 @@ void hand_over(Sides& sides) {
   for (Database& database : sides.databases) lock_out(database, sides.order.open);
   const std::string closed_at = first.open().ask_one("SELECT pg_current_wal_flush_lsn()");
   end_all_sessions(sides, first.open(), pause);
-  if (const std::string why = why_not_closable(sides, first.open()); !why.empty()) throw Failed(why);
+  if (const std::string why = why_not_closable(sides, first.open()); !why.empty()) throw Failure(why);
   std::vector<LastWords> last;
   last.reserve(sides.databases.size());
   for (Database& database : sides.databases) last.push_back(send_last_mark(database));

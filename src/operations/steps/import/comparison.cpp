@@ -113,8 +113,8 @@ class RowComparison {
         session->ask("ROLLBACK");
       await_end_of_holders(wanted.front(), limit == kLongestPatience, wait);
     }
-    throw Failed(fmt::format("{}: {} cannot be compared, for transactions or VACUUM have held it for 30 minutes",
-                             database_.name, wanted.front()));
+    throw Failure(fmt::format("{}: {} cannot be compared, for transactions or VACUUM have held it for 30 minutes",
+                              database_.name, wanted.front()));
   }
 
   Words try_snapshots(const Words& wanted, model::Milliseconds patience) {
@@ -130,7 +130,7 @@ class RowComparison {
     take_snapshot(open_reader_, held);
     open.ask("UPDATE matriarch_import.mark SET number = number + 1; COMMIT");
     for (system::Wait wait(kToCatchUp, 2ms); closed.ask(kStoppedAtMark).empty();) {
-      if (!wait.again()) throw Failed(database_.name + ": replication has come to a standstill");
+      if (!wait.again()) throw Failure(database_.name + ": replication has come to a standstill");
     }
     take_snapshot(closed_reader_, held);
     closed.ask("COMMIT");

@@ -145,7 +145,7 @@ void restore_schema(const Database& database, const std::string& into) {
          "--dbname=" + database.sides.for_program(Side::kTarget, into, scratch), "--file=" + file.string()});
   });
   if (!failure.empty())
-    throw Failed(fmt::format("the schema of {} cannot be restored here. {}", database.name, failure));
+    throw Failure(fmt::format("the schema of {} cannot be restored here. {}", database.name, failure));
 }
 
 void create_like(Database& database, Session& target, const std::string& name) {
@@ -169,7 +169,7 @@ void copy_schema(Database& database) {
     Session inside(sides.login(Side::kTarget, database.name));
     if (inside.ask_one("SELECT to_regnamespace('matriarch_import') IS NOT NULL") == "t") return;
     if (!has(sides.made("database"), database.name) && (database.name != "postgres" || has_contents(inside)))
-      throw Failed(fmt::format("somebody has made or used the database {} in this cluster meanwhile", database.name));
+      throw Failure(fmt::format("somebody has made or used the database {} in this cluster meanwhile", database.name));
   }
   tell_progress("the schema of " + database.name);
   if (has(sides.made("database"), database.name)) discard_database(sides, target, database.name);

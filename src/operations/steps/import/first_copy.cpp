@@ -128,7 +128,7 @@ void end_copiers(const Sides& sides) {
 bool forget_copies_before_slot(Database& database) {
   const std::string position = database.open().ask_one(
       "SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = " + sql_literal(database.slot));
-  if (position.empty()) throw Failed(fmt::format("the source is still making the slot {}", database.slot));
+  if (position.empty()) throw Failure(fmt::format("the source is still making the slot {}", database.slot));
   return !database.closed()
               .ask(fmt::format("{}DELETE FROM matriarch_import.copied WHERE as_of < '{}' RETURNING name",
                                database.claim(), position))
@@ -230,7 +230,7 @@ void survey(DatabaseInWork& work) {
     const std::string& name = row[0];
     if (left_to_subscription.contains(name) || (copied.contains(name) && !without_indexes.contains(name))) continue;
     if (!facts_here.contains(name))
-      throw Failed(fmt::format("{}: this cluster has no table {}. Make it here too", database.name, name));
+      throw Failure(fmt::format("{}: this cluster has no table {}. Make it here too", database.name, name));
     TableInWork& table = work.tables.emplace_back(TableToCopy{.name = name,
                                                               .columns = row[1],
                                                               .bytes = std::stoull(row[2]),
@@ -347,7 +347,7 @@ class FirstCopy {
       try {
         job(copiers_[worker]);
       } catch (const QueryFailed& failure) {
-        throw Failed(fmt::format("{}: the copy of {} has failed: {}", work.database.name, table.name, failure.what()));
+        throw Failure(fmt::format("{}: the copy of {} has failed: {}", work.database.name, table.name, failure.what()));
       }
     };
   }
@@ -435,7 +435,7 @@ class FirstCopy {
       database.closed().ask("REINDEX INDEX " + index, kLongestStep);
     for (const std::string& table : work.left_over()) database.closed().ask("DELETE FROM ONLY " + table, kLongestStep);
     if (forget_copies_before_slot(database))
-      throw Failed(
+      throw Failure(
           fmt::format("the source has made the slot {} anew, so {} is copied again", database.slot, database.name));
     subscribe(database);
   }

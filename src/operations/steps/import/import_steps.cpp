@@ -112,13 +112,13 @@ Comparison compare_sides(Sides& sides) {
   for (Database& database : sides.databases) {
     auto wait = waiting(2min, 200ms);
     for (std::string why; !(why = why_slot_is_held(database)).empty(); wait.tell(why)) {
-      if (!wait.again()) throw Failed(why);
+      if (!wait.again()) throw Failure(why);
     }
   }
   const std::string before = stamp_of_definitions(sides);
   if (Words differences = differences_without_rows(sides); !differences.empty())
     return {std::move(differences), {}, {}};
-  if (stamp_of_definitions(sides) != before) throw Failed("definitions have changed while they were compared");
+  if (stamp_of_definitions(sides) != before) throw Failure("definitions have changed while they were compared");
   if (const std::string why = note_tables_to_copy_anew(sides); !why.empty()) return {{why}, {}, {}};
   subscribe_to_new_tables(sides);
   const std::string stamp = stamp_of_definitions(sides);
@@ -144,7 +144,7 @@ ProofState catch_up(Sides& sides) {
     database.await_mark(database.send_mark(), 10min);
     if (has_strays(database)) return {.is_void = true};
   }
-  if (const std::string why = why_standbys_would_be_late(sides); !why.empty()) throw Failed(why);
+  if (const std::string why = why_standbys_would_be_late(sides); !why.empty()) throw Failure(why);
   for (Database& database : sides.databases) database.await_mark(database.send_mark(), 1s);
   return {.is_void = stamp_of_definitions(sides) != sides.order.proof};
 }
@@ -162,7 +162,7 @@ void move_clients(Sides& sides) {
     run({"/bin/sh", "-c", order.move_clients},
         {.environment = {"MATRIARCH_CLIENTS_TO=" + name_of(order.open)}, .limit = kLongestMove});
   });
-  if (!failure.empty()) throw Failed("--move-clients: " + failure);
+  if (!failure.empty()) throw Failure("--move-clients: " + failure);
 }
 
 void open_side(Database& database) {
@@ -183,13 +183,13 @@ bool is_reached(Database& database, Side side) {
 
 void follow_once_more(Database& database) {
   if (!is_followed(database)) return;
-  if (const std::string why = database.why_not_following(); !why.empty()) throw Failed(why);
+  if (const std::string why = database.why_not_following(); !why.empty()) throw Failure(why);
   database.await_mark(database.send_mark(), kLongestLastWait);
   // No later look makes up for this one.
   for (auto wait = waiting(5s, 200ms); !follow_sequences(database);) {
     if (!wait.again())
-      throw Failed(database.name +
-                   ": a sequence is locked, or differs between the sides, so the sequences were not copied");
+      throw Failure(database.name +
+                    ": a sequence is locked, or differs between the sides, so the sequences were not copied");
   }
 }
 

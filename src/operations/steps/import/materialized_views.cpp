@@ -40,11 +40,11 @@ void compute_views(Database& database, Words views) {
         return true;
       } catch (const QueryFailed& refusal) {
         failure = fmt::format("{}: {} cannot be computed: {}", database.name, view, refusal.what());
-        if (refusal.sqlstate != kNotPopulated) throw Failed(failure);
+        if (refusal.sqlstate != kNotPopulated) throw Failure(failure);
         return false;
       }
     };
-    if (std::erase_if(views, is_refreshed) == 0) throw Failed(failure);
+    if (std::erase_if(views, is_refreshed) == 0) throw Failure(failure);
   }
 }
 

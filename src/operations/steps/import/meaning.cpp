@@ -95,7 +95,7 @@ void await_settings(const Sides& sides) {
   for (Texts lacking;
        !(lacking = settings_that_differ(sides.order.settings, settings_of_empty_cluster(sides))).empty();) {
     if (!wait.again())
-      throw Failed(
+      throw Failure(
           fmt::format("this cluster has not taken {}. Take other values out of the members' files and of ALTER SYSTEM",
                       settings_as_text(lacking)));
   }

@@ -104,21 +104,21 @@ void make_plan(const Node& node, ImportOrder& order, ImportFindings& found) {
   Session target(node.login());
   const int version = target.connection().server_version();
   if (order.source_version < 130000 || order.source_version / 10000 > version / 10000)
-    throw Failed(fmt::format("the source has PostgreSQL {}. It needs 13 or later, and at most the {} of this cluster",
-                             order.source_version / 10000, version / 10000));
+    throw Failure(fmt::format("the source has PostgreSQL {}. It needs 13 or later, and at most the {} of this cluster",
+                              order.source_version / 10000, version / 10000));
   const std::string system = "SELECT system_identifier FROM pg_control_system()";
   if (source.ask_one(system) == target.ask_one(system))
-    throw Failed("--from leads to this cluster, or to a copy of it");
-  if (source.ask_one("SELECT pg_is_in_recovery()") == "t") throw Failed("--from leads to a standby: name the primary");
+    throw Failure("--from leads to this cluster, or to a copy of it");
+  if (source.ask_one("SELECT pg_is_in_recovery()") == "t") throw Failure("--from leads to a standby: name the primary");
   order.is_superuser = source.ask_one("SHOW is_superuser") == "on";
   order.has_way_back = source.ask_one(std::string(kMaySubscribe)) == "t";
 
   const Words all = databases_of_users(source);
   if (const Words unknown = without(order.databases, all); !unknown.empty())
-    throw Failed(fmt::format("the source has no database {}. It has: {}", joined(unknown, ", "), joined(all, ", ")));
+    throw Failure(fmt::format("the source has no database {}. It has: {}", joined(unknown, ", "), joined(all, ", ")));
   order.takes_all = order.databases.empty();
   if (order.takes_all) order.databases = databases_in_use(Sides(node, order), Side::kSource, source);
-  if (order.databases.empty()) throw Failed("the source has no database with tables");
+  if (order.databases.empty()) throw Failure("the source has no database with tables");
   if (const Words rest = without(all, order.databases); !rest.empty())
     found.notes.push_back("These databases are not imported, and stay open: " + joined(rest, ", "));
 
@@ -134,7 +134,7 @@ void make_plan(const Node& node, ImportOrder& order, ImportFindings& found) {
 
   const Words roles = source.ask_column("SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_'");
   if (const Words unknown = without(order.left_out, roles); !unknown.empty())
-    throw Failed("--leave-out: the source has no role " + joined(unknown, ", "));
+    throw Failure("--leave-out: the source has no role " + joined(unknown, ", "));
   order.may_stay = order.left_out;
   std::ranges::copy(without(source.ask_column(fmt::format(kRolesAboveUs, kOfProvider)), order.left_out),
                     std::back_inserter(order.left_out));
@@ -330,7 +330,7 @@ ImportFindings check_import(const Node& node, const ImportOrder& asked) {
   try {
     make_plan(node, order, found);
   } catch (const QueryFailed& failure) {
-    throw Failed(
+    throw Failure(
         fmt::format("the source cannot be read: {}. Check --from, the password (--password-file or PGPASSWORD), and "
                     "the source's pg_hba",
                     failure.what()));

@@ -68,7 +68,7 @@ void alter_gently(Session& session, const std::string& statements, const std::st
       wait.tell("waiting for a lock on " + table);
     }
   }
-  throw Failed(fmt::format("{} was in use for 30 minutes without a break", table));
+  throw Failure(fmt::format("{} was in use for 30 minutes without a break", table));
 }
 
 std::set<std::string> published_tables(Session& session) {
@@ -94,7 +94,7 @@ void publish_on(Database& database, Side side, const std::vector<Words>& tables)
     if (published.contains(name)) continue;
     if (table[1] != "t") {
       const std::string& spare_key = table[3];
-      if (spare_key.empty() && !database.sides.order.allows_full_identity) throw Failed(name + " has no primary key");
+      if (spare_key.empty() && !database.sides.order.allows_full_identity) throw Failure(name + " has no primary key");
       alter_gently(session,
                    fmt::format("{0}INSERT INTO matriarch_import.former_identity SELECT {1}, relreplident = 'n' FROM "
                                "pg_class WHERE oid = {1}::regclass ON CONFLICT DO NOTHING; "
@@ -179,7 +179,7 @@ void watch_database(Database& database, system::Wait& launch, Replication& seen)
   lock_out(database, other(order.open));
   make_slot(database, other(order.open));  // after a failover that has lost it
   for (std::string why; !(why = why_slot_is_held(database)).empty();) {
-    if (!launch.again()) throw Failed(why);
+    if (!launch.again()) throw Failure(why);
   }
   if (has_strays(database)) seen.strayed.push_back(database.name);
   const auto bytes_since = [&](Side side, const char* column) {
@@ -197,7 +197,7 @@ void watch_database(Database& database, system::Wait& launch, Replication& seen)
       "JOIN pg_publication p ON p.oid = prpubid WHERE pubname = 'matriarch_import')"));
   seen.behind = std::max<std::uint64_t>(seen.behind, bytes_since(order.open, "confirmed_flush_lsn"));
   for (std::string why; !(why = database.why_not_following()).empty();) {
-    if (!launch.again()) throw Failed(why);
+    if (!launch.again()) throw Failure(why);
   }
   follow_sequences(database);
 }
@@ -222,7 +222,7 @@ bool is_followed(Database& database) {
 void subscribe(Database& database) {
   const Side open = database.sides.order.open, closed = other(open);
   if (is_followed(database)) return refresh_subscription(database);
-  if (open != Side::kSource) throw Failed(database.name + ": the source does not subscribe to this cluster");
+  if (open != Side::kSource) throw Failure(database.name + ": the source does not subscribe to this cluster");
   run_quietly(database.closed(), fmt::format("{}{}{}ALTER SUBSCRIPTION {} ENABLE", database.claim(),
                                              subscription_statement(database, closed, "copy_data = true"),
                                              fmt::format(kFollowFromCopies, database.slot), database.slot));
@@ -247,7 +247,8 @@ void try_way_back(Database& database) {
     run_quietly(source, statement);
     source.ask("ROLLBACK");
   } catch (const QueryFailed& failure) {
-    throw Failed(fmt::format("the source cannot subscribe to this cluster, as the way back needs: {}", failure.what()));
+    throw Failure(
+        fmt::format("the source cannot subscribe to this cluster, as the way back needs: {}", failure.what()));
   }
 }
 
@@ -280,8 +281,8 @@ void turn_round(Database& database) {
 bool has_strays(Database& database) {
   Session& session = database.closed();
   if (!has_slot(database, other(database.sides.order.open)))
-    throw Failed(fmt::format("{} lacks the slot {}, so writes there would not be noticed",
-                             title_of(other(database.sides.order.open)), database.slot));
+    throw Failure(fmt::format("{} lacks the slot {}, so writes there would not be noticed",
+                              title_of(other(database.sides.order.open)), database.slot));
   const std::string slot = sql_literal(database.slot), upto = session.ask_one("SELECT pg_current_wal_lsn()");
   const bool has_more = !session.ask(fmt::format(kStrays, fmt::arg("slot", slot), fmt::arg("upto", upto))).empty();
   const std::string has_any = session.ask_one(
@@ -333,7 +334,7 @@ void leave(Database& database, Side side) {
   // until TCP gives up. So wal_sender_timeout has its turn first.
   const system::Wait turn_of_timeout(75s, 0ms);
   for (auto wait = waiting(2min, 100ms); !session.ask("SELECT " + ours).empty();) {
-    if (!wait.again()) throw Failed(fmt::format("the slot {} stays in use on {}", database.slot, title_of(side)));
+    if (!wait.again()) throw Failure(fmt::format("the slot {} stays in use on {}", database.slot, title_of(side)));
     session.ask(fmt::format(
         "SELECT pg_terminate_backend(active_pid) {} AND ({} OR active_pid NOT IN (SELECT pid FROM pg_stat_replication "
         "WHERE state IN ('catchup', 'streaming')))",

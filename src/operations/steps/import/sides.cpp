@@ -133,7 +133,7 @@ WHERE subname = '{}')";
 // The password for the way back is new at each writing, and so serves as the nonce.
 std::string through_cipher(const ImportOrder& order, const std::string& way_back, std::string bytes) {
   auto result = net::apply_cipher(order.key, way_back, std::move(bytes));
-  if (!result) throw Failed("OpenSSL cannot encrypt or decrypt the source's password");
+  if (!result) throw Failure("OpenSSL cannot encrypt or decrypt the source's password");
   return std::move(*result);
 }
 
@@ -196,7 +196,7 @@ bool Database::is_installed(Side side) {
       "SELECT nspowner = (SELECT oid FROM pg_roles WHERE rolname = current_user) FROM pg_namespace "
       "WHERE nspname = 'matriarch_import'");
   if (!found.empty() && found[0][0] != "t")
-    throw Failed(fmt::format("somebody else has made a schema matriarch_import in {} on {}", name, title_of(side)));
+    throw Failure(fmt::format("somebody else has made a schema matriarch_import in {} on {}", name, title_of(side)));
   return !found.empty();
 }
 
@@ -231,8 +231,8 @@ void Database::await_mark(std::int64_t number, model::Milliseconds limit) {
     const std::string why = why_not_following();
     wait.tell(why.empty() ? fmt::format("{}: waiting for {} to catch up", name, follower) : why);
   }
-  throw Failed(fmt::format("{}: {} has not caught up within {:.0f} s", name, follower,
-                           std::chrono::duration<double>(limit).count()));
+  throw Failure(fmt::format("{}: {} has not caught up within {:.0f} s", name, follower,
+                            std::chrono::duration<double>(limit).count()));
 }
 
 std::string Database::why_not_following() {
@@ -256,7 +256,7 @@ void Database::require_slot() {
                 sql_literal(slot))
            .empty())
     return;
-  throw Failed(fmt::format(
+  throw Failure(fmt::format(
       "{} has lost the slot {}, by a failover or a limit for its WAL. Changes of {} are missing for good: {}",
       title_of(sides.order.open), slot, name,
       sides.order.open == Side::kSource ? "end this import, and begin anew" : "there is no way back any more"));
@@ -365,7 +365,7 @@ void Sides::keep_passwords() const {
   hush(ours);
   const std::string way_back = must(setup::make_password());
   const auto verifier = ours.connection().encrypt_password(kOurName, way_back, "scram-sha-256");
-  if (!verifier) throw Failed("the password for the way back could not be encrypted");
+  if (!verifier) throw Failure("the password for the way back could not be encrypted");
   const std::string kept =
       order.key.empty() ? order.offer : net::base64_encode(through_cipher(order, way_back, order.offer));
   ours.ask(fmt::format(kOurDatabase, fmt::arg("source", sql_literal(kept)), fmt::arg("way_back", sql_literal(way_back)),

@@ -1,7 +1,7 @@
 // The two sides of an import, as a step reaches them.
 //
 // This cluster has a database matriarch_import for the passwords and the list of what was made. Each imported database
-// has a schema of that name on both sides. Both are data, and so outlast a failover. Everything throws Failed.
+// has a schema of that name on both sides. Both are data, and so outlast a failover. Everything throws Failure.
 #pragma once
 
 #include <deque>

@@ -16,7 +16,7 @@ void make_slot(Database& database, Side side) {
     database.at(side).ask(fmt::format("SELECT pg_create_logical_replication_slot('{}', 'pgoutput')", database.slot),
                           kLongestStep);
   });
-  if (!failure.empty() && !has_slot(database, side)) throw Failed(failure);  // the agent may have been quicker
+  if (!failure.empty() && !has_slot(database, side)) throw Failure(failure);  // the agent may have been quicker
 }
 
 std::string why_slot_is_held(Database& database) {

@@ -16,7 +16,7 @@ namespace {
 net::NetResult<net::HttpResponse> call_member(const std::string& api_url, const std::string& authority_file,
                                               net::HttpRequest request) {
   const auto url = net::parse_http_url(api_url, 8008);
-  if (!url) throw Failed("the offer has a bad address: " + api_url);
+  if (!url) throw Failure("the offer has a bad address: " + api_url);
   net::TcpEndpoint endpoint{.host = url->host, .port = url->port};
   if (url->is_tls) {
     const auto tls = net::make_client_context({.cafile = authority_file});
@@ -44,7 +44,7 @@ json::object patched_configuration(const SourceOffer& offer, const json::object&
     failure = fmt::format("{}: {}", member.name,
                           answer ? fmt::format("{} {}", answer->status, answer->body) : answer.error().what);
   }
-  throw Failed("the API of the source's cluster is not reached. " + failure);
+  throw Failure("the API of the source's cluster is not reached. " + failure);
 }
 
 void configure(const Sides& sides, bool is_final) {
@@ -111,7 +111,7 @@ void move_routers(const Sides& sides) {
     Session console(postgres::console_conninfo(poolers, address), poolers.pause_timeout);
     for (system::Wait wait(3s, 5ms); !leads_to(console, open);) {
       if (!wait.again())
-        throw Failed(
+        throw Failure(
             fmt::format("the PgBouncer at {} does not follow. Its follower must run, in this version of Matriarch",
                         model::host_and_port(address)));
     }

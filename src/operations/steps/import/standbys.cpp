@@ -61,8 +61,8 @@ std::unique_ptr<Session> session_if_standby(const Login& host, const std::string
   });
   // A host that is down has no sessions, but one that streams is not down.
   if (failure.empty() || streaming_member.empty()) return session;
-  throw Failed(fmt::format("{} does not let us in, so its sessions cannot be ended. Mend or stop that member: {}",
-                           streaming_member, failure));
+  throw Failure(fmt::format("{} does not let us in, so its sessions cannot be ended. Mend or stop that member: {}",
+                            streaming_member, failure));
 }
 
 }  // namespace
@@ -95,7 +95,7 @@ std::string why_standbys_would_be_late(Sides& sides) {
     return {};
   } catch (const QueryFailed&) {
     throw;
-  } catch (const Failed& refusal) {
+  } catch (const Failure& refusal) {
     return refusal.what();
   }
 }
@@ -112,7 +112,7 @@ Standbys::Standbys(Sides& sides) : sides_(sides) {
 
 std::vector<std::unique_ptr<Session>> Standbys::await_replay(const std::string& position) {
   const system::Wait limit(kToReplay, 0ms);
-  if (const std::string why = why_streaming_ones_are_late(sides_, position, limit); !why.empty()) throw Failed(why);
+  if (const std::string why = why_streaming_ones_are_late(sides_, position, limit); !why.empty()) throw Failure(why);
   const std::string look = fmt::format("SELECT FROM pg_last_wal_replay_lsn() lsn WHERE lsn >= '{}'", position);
   std::vector<std::unique_ptr<Session>> sessions;
   for (auto& login : logins_) {
@@ -120,7 +120,7 @@ std::vector<std::unique_ptr<Session>> Standbys::await_replay(const std::string& 
     if (!standby) continue;
     for (system::Wait wait(system::kNoLimit, 2ms); wait.again() && standby->ask(look).empty();) {
       if (limit.is_over())
-        throw Failed(
+        throw Failure(
             fmt::format("the standby at {} is behind, so its sessions cannot be ended for good. Let it catch up, stop "
                         "it, or name it so by --without-standby",
                         standby->ask_one("SELECT concat(host(inet_server_addr()), ':', inet_server_port())")));

@@ -195,13 +195,13 @@ void await_table_sync(Sides& sides, Copy which) {
       fails = fails || std::ssize(workers[copy[0]]) > kMostFailures;
     }
     if (fails)
-      throw Failed(
+      throw Failure(
           fmt::format("the copy of a table fails again and again. PostgreSQL's log on {} says why. These are left: {}",
                       closed, some_of(progress.names_left)));
     if (has_advanced || !copies.empty()) idle.renew();
     if (idle.is_over())
-      throw Failed(fmt::format("no table has been copied for {} minutes. PostgreSQL's log on {} says why",
-                               kLongestIdle.count(), closed));
+      throw Failure(fmt::format("no table has been copied for {} minutes. PostgreSQL's log on {} says why",
+                                kLongestIdle.count(), closed));
     wait.tell(fmt::format("{} % of {}; {} of {} tables are left", 100 * progress.bytes_done / (progress.bytes + 1),
                           checks::bytes_text(progress.bytes), progress.tables_left, progress.tables));
   }

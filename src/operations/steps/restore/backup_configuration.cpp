@@ -51,7 +51,7 @@ void start_trial(ServerTrial& trial, bool is_new_cluster) {
   for (const std::string& name :
        is_new_cluster ? Words{kPreloaded, "restore_command", "primary_conninfo", "synchronous_standby_names"}
                       : Words()) {
-    if (!trial.value_of(name).empty()) throw Failed("it sets " + name);
+    if (!trial.value_of(name).empty()) throw Failure("it sets " + name);
   }
 }
 

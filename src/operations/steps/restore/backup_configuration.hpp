@@ -1,4 +1,4 @@
-// The configuration files in a backup. They were written for another host, or another day. Everything throws Failed.
+// The configuration files in a backup. They were written for another host, or another day. Everything throws Failure.
 #pragma once
 
 #include "operations/steps/node.hpp"

@@ -56,7 +56,7 @@ void require_fit_for_socket(const fs::path& home) {
   constexpr std::size_t kLongest = 107 - std::string_view("/.s.PGSQL.5432").size();
   const auto is_odd = [](unsigned char c) { return c < ' ' || c == ',' || c == '\\'; };
   if (home.native().size() > kLongest || std::ranges::any_of(home.native(), is_odd))
-    throw Failed(fmt::format(
+    throw Failure(fmt::format(
         "{} cannot hold a server's socket: name a directory of at most {} bytes, without commas and backslashes",
         home.string(), kLongest));
 }
@@ -64,13 +64,13 @@ void require_fit_for_socket(const fs::path& home) {
 Reached restore_beside(const Node& node, const Aim& aim) {
   const fs::path home = real_path(aim.directory);
   require_fit_for_socket(home);
-  if (fs::exists(home) && !fs::is_empty(home)) throw Failed(home.string() + " is not empty: name a new directory");
+  if (fs::exists(home) && !fs::is_empty(home)) throw Failure(home.string() + " is not empty: name a new directory");
   if ((home / "").string().starts_with((node.data() / "").string()))
-    throw Failed(home.string() + " is inside the data directory");
+    throw Failure(home.string() + " is inside the data directory");
   Recovery recovery(node, aim);
   recovery.require_free_tablespaces(true);
   if (const auto made = system::make_private_directory(home); !made)
-    throw Failed(made.error().message() + ": PostgreSQL's user must be able to write there");
+    throw Failure(made.error().message() + ": PostgreSQL's user must be able to write there");
   require_room(home, recovery.plan().backup.bytes);
   recovery.room_for_others = 128U << 20U;
   PrivateServer server{node.bin_dir(), home / "data", home, node.settings.postgresql.superuser.username};
@@ -82,7 +82,7 @@ Reached restore_beside(const Node& node, const Aim& aim) {
   });
   if (!failure.empty()) {
     remove_copy(node, home);
-    throw Failed(failure);
+    throw Failure(failure);
   }
   const std::vector<fs::path> elsewhere = made_elsewhere(node, home);
   reached.elsewhere = joined(Words(elsewhere.begin(), elsewhere.end()), ", ");
@@ -94,7 +94,7 @@ Reached restore_beside(const Node& node, const Aim& aim) {
 KeptData remove_beside(const Node& node, const Aim& aim) {
   const fs::path home = real_path(aim.directory);
   if (!fs::exists(home / kNoteOfBeside) || real_path(home / "data") == node.data())
-    throw Failed(
+    throw Failure(
         fmt::format("{} is not marked as a directory of `restore --beside`, and stays. One of version 0.3.0 is stopped "
                     "with pg_ctl, and removed by hand",
                     home.string()));
@@ -110,7 +110,7 @@ void fetch_for_trial(Recovery& recovery, const fs::path& data, const fs::path& t
   const std::string& label = recovery.plan().backup.label;
   const auto require_listed = [&] {
     if (std::ranges::count(recovery.tool().stanza().backups, label, &Backup::label) == 0)
-      throw Failed("the repository has no backup " + label + " any more: is it mounted, or has that one expired?");
+      throw Failure("the repository has no backup " + label + " any more: is it mounted, or has that one expired?");
   };
   for (int attempt = 1;; ++attempt) {
     try {
@@ -153,9 +153,9 @@ Reached verify(const Node& node, const Aim& aim) {
   });
   clear();
   if (failure.empty()) return reached;
-  if (!is_damaged) throw Failed(failure);
+  if (!is_damaged) throw Failure(failure);
   const std::string unnoted = failure_of([&] { recovery.tool().note_failed_trial(backup); });
-  throw Failed(fmt::format(
+  throw Failure(fmt::format(
       "the backup {} is damaged{}: take a full one.\n{}", backup.label,
       unnoted.empty() ? ", and counts no more"
                       : ", and the repository takes no note of that, so remove it with `pgbackrest expire --set`",

@@ -21,8 +21,8 @@ void require_tool_for_version(const Node& node, BackupTool& tool) {
   run_initdb(node.bin_dir(), scratch.path() / "data");
   const std::string failure = failure_of([&] { tool.try_on(scratch.path() / "data", scratch.path() / "repository"); });
   if (!failure.empty())
-    throw Failed(fmt::format("pgBackRest does not know PostgreSQL {}: install a newer one ({})",
-                             major_version_in(scratch.path() / "data"), first_line(failure)));
+    throw Failure(fmt::format("pgBackRest does not know PostgreSQL {}: install a newer one ({})",
+                              major_version_in(scratch.path() / "data"), first_line(failure)));
 }
 
 // The system that the target lies in, if the repository has a backup: "system_id", "version", and its last "members".
@@ -41,7 +41,7 @@ json::object look(const Node& node, const json::object& arguments) {
     if (!one.members.empty()) members = one.members;
   }
   const auto system = std::ranges::find(stanza.systems, chosen->system_id, &System::id);
-  if (system == stanza.systems.end()) throw Failed("the repository does not tell which system its backups are of");
+  if (system == stanza.systems.end()) throw Failure("the repository does not tell which system its backups are of");
   const json::object dynamic = saved_configuration(*tool).value_or(SavedConfiguration()).dynamic;
   return {{"system_id", system->id},
           {"restored_to", text_at(model::object_at(dynamic, "matriarch"), "restored_to")},
@@ -61,7 +61,7 @@ json::object plan_first(const Node& node, const json::object& arguments) {
   Recovery recovery(node, decode<Aim>(arguments));
   if (const std::string failure = failure_of([&] { recovery.plan(); }); !failure.empty()) {
     require_tool_for_version(node, recovery.tool());  // then that is the cause
-    throw Failed(failure);
+    throw Failure(failure);
   }
   recovery.require_free_tablespaces(false, node.data() / setup::kRecoveredData);
   return {{"plan", encode(written(recovery.plan()))}, {"ends", ends_of(recovery.archive().contents)}};
@@ -140,7 +140,7 @@ json::object recover(const Node& host, const json::object& arguments) {
     control = control_of(server.bin_dir, server.data);
     require_locales(server);
     if (!is_drill && ends_of(recovery.tool().contents(control.system_id.text)) != arguments.at("ends"))
-      throw Failed(
+      throw Failure(
           "the archive has grown during the recovery, so a server of that cluster still runs: stop it for good, or use "
           "--drill");
     UseOfData use{.serves_cluster = true, .is_new_cluster = true, .original_lives = is_drill};
@@ -151,7 +151,7 @@ json::object recover(const Node& host, const json::object& arguments) {
     warnings = recovery.finish(server, use);
   });
   server.stop();
-  if (!failure.empty()) throw Failed(failure);
+  if (!failure.empty()) throw Failure(failure);
   const SavedConfiguration former = former_configuration(saved, server.data);
   if (!saved)
     warnings.emplace_back(
@@ -178,9 +178,9 @@ json::object adopt(const Node& node, const json::object& /*arguments*/) {
   const bool has_moved_control_file = fs::exists(node.data() / "global/pg_control");
   if (!fs::exists(recovered) && has_moved_control_file) return {};
   if (!fs::exists(recovered))
-    throw Failed("nothing has been recovered here: run `create --from-backup` on a host without a node");
+    throw Failure("nothing has been recovered here: run `create --from-backup` on a host without a node");
   if (!has_moved_control_file && control_of(node.bin_dir(), recovered).cluster_state != "shut down")
-    throw Failed("the recovery in " + recovered.string() + " has not ended");
+    throw Failure("the recovery in " + recovered.string() + " has not ended");
   fs::remove(recovered / kTablespacesWereFree);
   fs::permissions(node.data(), fs::status(recovered).permissions());
   move_entries(recovered, node.data(), [](const fs::path&) { return true; });
@@ -195,7 +195,7 @@ json::object run_step_of_first_node(std::string_view name, const Node& node, con
        {std::pair("look", &look), {"plan", &plan_first}, {"recover", &recover}, {"adopt", &adopt}}) {
     if (name == its_name) return step(node, arguments);
   }
-  throw Failed("there is no such step");
+  throw Failure("there is no such step");
 }
 
 }  // namespace matriarch::operations

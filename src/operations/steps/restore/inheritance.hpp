@@ -1,4 +1,5 @@
-// What a cluster that is made from backups takes over of the lost one's shared configuration. Everything throws Failed.
+// What a cluster that is made from backups takes over of the lost one's shared configuration. Everything throws
+// Failure.
 #pragma once
 
 #include "operations/steps/backup/saved_configuration.hpp"

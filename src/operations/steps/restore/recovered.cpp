@@ -139,7 +139,7 @@ void require_locales(const PrivateServer& server) {
     const std::string failure = failure_of([&] { ask(server.login(database), "SELECT"); });
     // Whatever else one database may have, it must not keep the others from being recovered.
     if (mentions(failure, "locale"))
-      throw Failed(fmt::format("this host lacks the locale of the database {}: {}", database, failure));
+      throw Failure(fmt::format("this host lacks the locale of the database {}: {}", database, failure));
   }
 }
 
@@ -161,7 +161,7 @@ void read_every_row(const PrivateServer& server) {
       const std::string says = fmt::format("the table {} of {} cannot be read: {}", table, database, failure);
       const auto has = [&](const char* words) { return mentions(failure, words); };
       if (has("invalid page") || has("could not read block") || has("could not open file")) throw DamagedBackup(says);
-      throw Failed(says);
+      throw Failure(says);
     }
   }
 }
@@ -185,7 +185,7 @@ Words make_ours(const Node& node, const PrivateServer& server, const UseOfData& 
     without_triggers(server, has(databases_of(server), own) ? own : "template1",
                      [&](Session& session) { make_own_roles(node, session, use.expiries); });
   });
-  if (!roleless.empty() && use.is_new_cluster) throw Failed(roleless);
+  if (!roleless.empty() && use.is_new_cluster) throw Failure(roleless);
   if (!roleless.empty()) warnings.push_back("the cluster's own roles are as they were at the target: " + roleless);
   std::ranges::copy(lock_former_logins(node, server, use), std::back_inserter(warnings));
   if (use.is_new_cluster) std::ranges::copy(review_superuser(server, use), std::back_inserter(warnings));

@@ -1,5 +1,5 @@
 // Recovered data is somebody else's server until it is made ours: its triggers, jobs and subscriptions point at a
-// world that lives on, or is gone. All of this can be repeated, and throws Failed.
+// world that lives on, or is gone. All of this can be repeated, and throws Failure.
 #pragma once
 
 #include "operations/steps/server/private_server.hpp"

@@ -189,7 +189,7 @@ void Recovery::require_free_tablespaces(bool moves_those_of_backup, const fs::pa
   const auto require_free = [&](const std::string& place, const std::string& which) {
     const auto there = directories_of_version(place, plan().version);
     if (there.empty() || own.contains(real_path(place))) return;
-    throw Failed(
+    throw Failure(
         fmt::format("the tablespace in {} {} the backup {}, and a recovery on this host would overwrite {}. If a "
                     "server has these files, use `create --from-backup` on another host{}. If they are left from lost "
                     "data, an earlier drill or attempt, move that directory away",
@@ -201,7 +201,7 @@ void Recovery::require_free_tablespaces(bool moves_those_of_backup, const fs::pa
   for (const std::string& place : plan().new_tablespaces) {
     require_free(place, "is newer than");
     if (::access(place.c_str(), W_OK) != 0)
-      throw Failed(
+      throw Failure(
           fmt::format("the recovery creates a tablespace in {}: make that directory, for PostgreSQL's user", place));
   }
 }
@@ -209,7 +209,7 @@ void Recovery::require_free_tablespaces(bool moves_those_of_backup, const fs::pa
 void Recovery::fetch_by(const std::function<void()>& work) {
   const std::string failure = failure_of(work), &spare = plan().spare_backup;
   if (failure.empty()) return;
-  if (!tells_of_bad_file(failure)) throw Failed(failure);
+  if (!tells_of_bad_file(failure)) throw Failure(failure);
   throw DamagedBackup(fmt::format("{}\nA file of the backup {} is missing or damaged. {}", failure, plan().backup.label,
                                   spare.empty() ? "No older full backup leads to that target"
                                                 : "To recover from the next sound one: --backup " + spare));
@@ -298,13 +298,13 @@ void Recovery::replay(PrivateServer& server, bool keeps_wal) {
     if (failure.empty()) process = launch();
   }
   server.stop("immediate");
-  throw Failed("the recovery has not reached its end: " + failure);
+  throw Failure("the recovery has not reached its end: " + failure);
 }
 
 Words Recovery::ask_as_superuser(PrivateServer& server, const std::string& sql) const {
   try {
     return ask(server.login(), sql).at(0);
-  } catch (const Failed& failure) {
+  } catch (const Failure& failure) {
     const std::string& first = aim_.superuser;
     if (first.empty() || first == server.user || !lacks_role(failure.what())) throw;
     server.user = first;
@@ -322,7 +322,7 @@ bool Recovery::is_at_end(PrivateServer& server) {
   });
   // A refusal that will pass is worded as in "the database system is starting up". Any other is final.
   if (mentions(silence, "FATAL:") && !mentions(silence, "the database system is"))
-    throw Failed(fmt::format(
+    throw Failure(fmt::format(
         "the recovered server refuses our login{}: {}",
         lacks_role(silence) && aim_.timeline == 0 ? "; name a superuser of that data with --superuser" : "", silence));
   const RecoveryPlan& planned = plan();
@@ -333,7 +333,7 @@ bool Recovery::is_at_end(PrivateServer& server) {
   const auto words = postgres::split(std::string_view(log).substr(told, log.find('\n', told) - told), '"');
   const model::Lsn last_record = words.size() > 1 ? model::parse_lsn(words[1]).value_or(model::Lsn{}) : model::Lsn{};
   if (last_record != planned.last_record || model::parse_lsn(stands[1]) < planned.backup.stop)
-    throw Failed(fmt::format("the recovery stands at {}, which is not the planned end: {}", stands[1], words[0]));
+    throw Failure(fmt::format("the recovery stands at {}, which is not the planned end: {}", stands[1], words[0]));
   return true;
 }
 
@@ -350,7 +350,7 @@ void Recovery::promote(PrivateServer& server) {
     ask(server.login(),
         major_version_in(server.data) == "12" ? "SELECT pg_wal_replay_resume()" : "SELECT pg_promote(false)");
     for (auto wait = waiting(1h, 20ms); ask_one(server.login(), "SELECT pg_is_in_recovery()") == "t";) {
-      if (!wait.again()) throw Failed("the recovery does not end: " + last_lines(server.end_of_log(), 4));
+      if (!wait.again()) throw Failure("the recovery does not end: " + last_lines(server.end_of_log(), 4));
     }
     for (const fs::path& file : stand_ins) fs::remove(file);
   }
@@ -389,7 +389,7 @@ void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup) 
   // A member whose disk was emptied has no files of today.
   if (failure.empty() && !fs::exists(data / "postgresql.auto.conf")) take_over_files(node, scratch);
   give_up_restoring(node);
-  if (!failure.empty()) throw Failed(failure);
+  if (!failure.empty()) throw Failure(failure);
 }
 
 bool has_beginning_of(model::Timeline timeline, BackupTool& tool, const Contents& contents) {
@@ -404,12 +404,12 @@ bool has_beginning_of(model::Timeline timeline, BackupTool& tool, const Contents
 void put_on_timeline(const Node& node, BackupTool& tool, const Contents& contents, const std::string& backup,
                      model::Timeline timeline) {
   const auto found = std::ranges::find(contents.backups, backup, &Backup::label);
-  if (found == contents.backups.end()) throw Failed("the repository lacks the backup " + backup);
+  if (found == contents.backups.end()) throw Failure("the repository lacks the backup " + backup);
   const model::Timeline own = found->timeline;
   if (timeline <= own) return;
   if (!has_beginning_of(timeline, tool, contents))
-    throw Failed(fmt::format("the repository lacks the beginning of timeline {}: `status` tells if the archiver fails",
-                             timeline));
+    throw Failure(fmt::format("the repository lacks the beginning of timeline {}: `status` tells if the archiver fails",
+                              timeline));
   must(postgres::keep_history_file(node.data(), timeline, tool.history(contents, timeline)));
   for (model::Timeline between{own.value + 1}; between < timeline; ++between.value) {
     if (const std::string text = tool.history(contents, between); !text.empty())

@@ -12,7 +12,7 @@ namespace matriarch::operations {
 
 class Recovery {
  public:
-  // Everything throws Failed.
+  // Everything throws Failure.
   Recovery(const Node& node, Aim aim);
 
   // Reads the repository at the first call.

@@ -39,30 +39,31 @@ class Way : public ArchivedLine {
     }
     for (const Backup& one : contents().backups | std::views::reverse) {
       if (!is_on_the_way(line_, one) || !precedes(one) || one.flaw().empty()) continue;
-      throw Failed(
+      throw Failure(
           fmt::format("the backup {} would be needed, but {}{}", one.label, one.flaw(),
                       one.lacks.empty() ? fmt::format(". To use it all the same: --backup {}", one.label) : ""));
     }
     if (fit.empty())
-      throw Failed(fmt::format("the repository has no backup{} that leads to timeline {}: see `backup list`",
-                               target_->of_backup.empty() ? "" : " " + target_->of_backup, timeline()));
-    throw Failed(fmt::format("{} is before the {} backup, which ended at {} ({})", target_->value,
-                             target_->of_backup.empty() ? "oldest" : "named", time_text(fit.front().ended),
-                             fit.front().stop));
+      throw Failure(fmt::format("the repository has no backup{} that leads to timeline {}: see `backup list`",
+                                target_->of_backup.empty() ? "" : " " + target_->of_backup, timeline()));
+    throw Failure(fmt::format("{} is before the {} backup, which ended at {} ({})", target_->value,
+                              target_->of_backup.empty() ? "oldest" : "named", time_text(fit.front().ended),
+                              fit.front().stop));
   }
 
   // The archive has stopped short of the target, at `reach`.
   [[noreturn]] void refuse(const Backup& backup, Lsn reach) const {
     if (reach < backup.stop)
-      throw Failed(fmt::format("the archive lacks {}, without which the backup {} is of no use: name an earlier target",
-                               file(reach), backup.label));
+      throw Failure(
+          fmt::format("the archive lacks {}, without which the backup {} is of no use: name an earlier target",
+                      file(reach), backup.label));
     const auto commit = last_commit(backup.start, reach);
     const std::string instead =
         fmt::format("{}To go as far as it leads: --to {}",
                     commit ? "The last commit before that is of " + time_text(commit->time) + ". " : "", reach);
     if (reach < end_)
-      throw Failed(fmt::format("the archive lacks {}, which is needed after the backup {}. {}", file(reach),
-                               backup.label, instead));
+      throw Failure(fmt::format("the archive lacks {}, which is needed after the backup {}. {}", file(reach),
+                                backup.label, instead));
     throw BeyondArchive(fmt::format("the archive ends before {}, and may lack commits up to {}. {}", file(reach),
                                     target_->value, instead));
   }
@@ -187,7 +188,7 @@ class Planner {
   }
 
   [[noreturn]] void ask_for_timeline(const std::string& why, const Way& one, const Way& other) const {
-    throw Failed(
+    throw Failure(
         fmt::format("{}, as when somebody has tried a restore with archiving on. Choose with --timeline:\n  {}\n  {}",
                     why, describe(one), describe(other)));
   }
@@ -197,15 +198,15 @@ class Planner {
     if (target_.on_timeline == 0) return is_there(archive_.present) ? way_of(archive_.present) : newest_way();
     const model::Timeline named{target_.on_timeline};
     if (!is_there(named))
-      throw Failed(fmt::format("the repository has no timeline {}: it has {}", named,
-                               fmt::join(archive_.contents.timelines(), ", ")));
+      throw Failure(fmt::format("the repository has no timeline {}: it has {}", named,
+                                fmt::join(archive_.contents.timelines(), ", ")));
     return way_of(named);
   }
 
   // A failover or restore begins its timeline when the one before has ended. Two that were written to at the same time
   // are of two clusters, and only the operator knows which is the real one.
   Way newest_way() const {
-    if (branches_.empty()) throw Failed("the repository has no WAL of this cluster");
+    if (branches_.empty()) throw Failure("the repository has no WAL of this cluster");
     const Way& newest = branches_.back();
     for (const Way& other : branches_) {
       if (&other == &newest) continue;
@@ -241,11 +242,11 @@ class Planner {
     if (const auto point = find_on(way, oldest())) return way.up_to({point->lsn.value + 1});
     for (const Way& other : branches_) {
       if (other.timeline() != way.timeline() && find_on(other, std::max(oldest(), fork_of(way.line(), other.line()))))
-        throw Failed(
+        throw Failure(
             fmt::format("the restore point '{0}' is not on timeline {1}, but on {2}. To go there: --timeline {2}",
                         target_.value, way.timeline(), other.timeline()));
     }
-    throw Failed(
+    throw Failure(
         fmt::format("the archive has no restore point named '{}'. A time is written as in '2030-05-29 14:32:00+02'",
                     target_.value));
   }
@@ -254,7 +255,7 @@ class Planner {
   void refuse_other_system(WallTime after, WallTime time) const {
     const auto is_between = [&](WallTime ended) { return after < ended && ended <= time; };
     if (target_.of_backup.empty() && std::ranges::any_of(archive_.contents.ends_of_other_systems_backups, is_between))
-      throw Failed(fmt::format(
+      throw Failure(fmt::format(
           "at {} the cluster ran another major version of PostgreSQL. For that data, use `create --from-backup --drill "
           "--to` on a host that has those programs",
           target_.value));
@@ -266,7 +267,7 @@ class Planner {
     const Lsn end = std::max(plan.backup.stop, {plan.last_record.value + 1});
     const auto returned = line.next_return(end);
     if (!returned || time <= plan.last_commit.value_or(plan.backup.ended) || line.last_commit(end, *returned)) return;
-    throw Failed(
+    throw Failure(
         fmt::format("at {} the cluster may have run another major version of PostgreSQL: see `backup list`. For the "
                     "data from before that upgrade: --to {}",
                     target_.value, end));
@@ -335,7 +336,7 @@ Backup backup_for_standby(const Archive& archive) {
   const Way way = Planner(archive, present).way_of(archive.present);
   Backup backup = way.newest_backup([](const Backup&) { return true; });
   if (const std::string gap = gap_after(archive.contents, way.line(), backup); !gap.empty())
-    throw Failed(fmt::format("the archive lacks {}, which is needed after the backup {}", gap, backup.label));
+    throw Failure(fmt::format("the archive lacks {}, which is needed after the backup {}", gap, backup.label));
   return backup;
 }
 

@@ -25,11 +25,11 @@ struct RecoveryPlan {
 };
 
 // The target may lie in WAL that a primary has not archived yet.
-struct BeyondArchive : Failed {
-  using Failed::Failed;
+struct BeyondArchive : Failure {
+  using Failure::Failure;
 };
 
-// Throws Failed, with what else could be asked for.
+// Throws Failure, with what else could be asked for.
 RecoveryPlan plan_recovery(const Archive& archive, const RecoveryTarget& target);
 // The backup for a standby of the timeline `archive.present`, which goes on by streaming. Reads no WAL.
 Backup backup_for_standby(const Archive& archive);

@@ -36,10 +36,10 @@ KeptData check_restore(const Node& node, const Aim& aim) {
   Recovery recovery(node, aim);
   const Backup& backup = recovery.plan().backup;
   if (std::ranges::count(recovery.tool().stanza().backups, backup.label, &Backup::label) == 0)
-    throw Failed("its repository lacks the backup " + backup.label + ": all members must reach the same one");
+    throw Failure("its repository lacks the backup " + backup.label + ": all members must reach the same one");
   require_no_mount_in_state(node.data());
   if (const fs::path wal = node.data() / "pg_wal"; fs::is_symlink(wal) && !fs::exists(wal))
-    throw Failed(fmt::format(
+    throw Failure(fmt::format(
         "pg_wal leads to {}, which is missing: mount its disk, or make that directory for PostgreSQL's user",
         real_path(wal).string()));
   const fs::path on_its_disk = fs::exists(node.data()) ? node.data() : node.data().parent_path();
@@ -145,7 +145,7 @@ void archive_kept_wal(const Node& node, const Aim& aim) {
 
 void restore_standby_of(const Node& node, const std::string& conninfo) {
   if (!fs::exists(node.data() / "postgresql.auto.conf"))
-    throw Failed("this member has no configuration files yet, and only the primary has today's");
+    throw Failure("this member has no configuration files yet, and only the primary has today's");
   give_up_restoring(node);  // the next replica method must find what an interrupted attempt has left
   Login source = postgres::parse_conninfo(conninfo).value_or(Login());
   source["replication"] = "true";
@@ -159,11 +159,11 @@ void restore_standby_of(const Node& node, const std::string& conninfo) {
   // A standby that reads the archive turns to the newest timeline there.
   if (const auto all = recovery.archive().contents.timelines();
       !all.empty() && *all.rbegin() > recovery.archive().present)
-    throw Failed(fmt::format("it would follow timeline {}, which another server has archived", *all.rbegin()));
+    throw Failure(fmt::format("it would follow timeline {}, which another server has archived", *all.rbegin()));
   const Backup backup = backup_for_standby(recovery.archive());
   if (model::bytes_behind(backup.stop, model::parse_lsn(identity.at(2)).value()) >
       std::max<std::uint64_t>(backup.bytes, 1U << 30U))
-    throw Failed("more WAL was written since the last backup than a new copy is large");
+    throw Failure("more WAL was written since the last backup than a new copy is large");
   owe_copy(node);
   restore_own_data(node, recovery.tool(), backup);
   put_on_timeline(node, recovery.tool(), recovery.archive().contents, backup.label, recovery.archive().present);

@@ -90,7 +90,7 @@ void PrivateServer::start(Texts settings, model::Milliseconds limit) const {
     const auto found = postgres::find_postmaster(data, bin_dir / "postgres");
     if (found.postmaster && found.file.status == postgres::PostmasterStatus::kReady) return;
   }
-  throw Failed("PostgreSQL does not start: " + last_lines(end_of_log(), 6));
+  throw Failure("PostgreSQL does not start: " + last_lines(end_of_log(), 6));
 }
 
 void run_initdb(const fs::path& bin_dir, const fs::path& data, const Words& options, const Running& how) {

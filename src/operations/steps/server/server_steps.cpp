@@ -50,8 +50,9 @@ void tell_poolers(const Node& node, const PoolerOrder& order) {
       failures.push_back(fmt::format("{} of PgBouncer at {}:{}: {}", command, address.host, address.port, failure));
   }
   if (failures.empty()) return;
-  throw Failed(fmt::format("{}{}", fmt::join(failures, "\n"),
-                           asked == "PAUSE" ? "\nTransactions must end within matriarch.pgbouncer.pause_timeout" : ""));
+  throw Failure(
+      fmt::format("{}{}", fmt::join(failures, "\n"),
+                  asked == "PAUSE" ? "\nTransactions must end within matriarch.pgbouncer.pause_timeout" : ""));
 }
 
 // Gives a standby 5 s to replay beyond that position, and ends the transactions that may hold it up. Whether it has

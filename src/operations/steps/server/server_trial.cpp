@@ -87,7 +87,7 @@ void ServerTrial::require_paths() const {
   const fs::path logs = node_.data() / value_of("log_directory");
   const fs::path nearest = fs::exists(logs) ? logs : real_path(logs).parent_path();  // the server makes one level
   if (nearest != node_.data() && ::access(nearest.c_str(), W_OK) != 0)
-    throw Failed(fmt::format("the log_directory {} is missing or not writable", logs.string()));
+    throw Failure(fmt::format("the log_directory {} is missing or not writable", logs.string()));
 }
 
 void ServerTrial::start() {
@@ -115,7 +115,7 @@ void ServerTrial::start() {
     server_.start(settings, kPatienceWithTrial);
   });
   if (!failure.empty())
-    throw Failed(fmt::format("PostgreSQL {} refuses this node's files or settings: {}", version, failure));
+    throw Failure(fmt::format("PostgreSQL {} refuses this node's files or settings: {}", version, failure));
   log_in("application_name = 'trial'");
 }
 
@@ -130,7 +130,7 @@ void ServerTrial::log_in(const std::string& setting) const {
   ordinary["user"] = "matriarch_trial";
   ordinary["options"] = "-c application_name=trial";
   if (const std::string failure = failure_of([&] { ask(ordinary, "SELECT"); }); !failure.empty())
-    throw Failed(
+    throw Failure(
         fmt::format("an ordinary user could not log in to PostgreSQL {}; install what is missing, or change the "
                     "setting that names it: {}",
                     major_version_in(server_.data), failure));

@@ -1,5 +1,5 @@
 // The trial of a server before another is stopped for it: its programs, today's files and settings, its libraries,
-// and a login. It runs on an empty cluster, never on data that is kept. Everything throws Failed.
+// and a login. It runs on an empty cluster, never on data that is kept. Everything throws Failure.
 #pragma once
 
 #include "operations/steps/server/private_server.hpp"

@@ -53,7 +53,7 @@ void stop_promptly(const Node& node, const Words& members, const std::function<v
     postgres::StopOptions options;
     options.request.leaves_archiving = true;
     const auto stopped = local.finish(postgres::stop_server(local.site(), std::move(options)));
-    if (!stopped) throw Failed(stopped.error().what);
+    if (!stopped) throw Failure(stopped.error().what);
   }
   stop_server(node.bin_dir(), node.data());  // only clears what a killed server has left
 }

@@ -57,7 +57,7 @@ void call_pg_upgrade(const Upgrade& upgrade, const fs::path& data, const Texts& 
                     .directory = server.home};
   const std::string failure = failure_of([&] { run(command, how); });
   fs::remove(server.home / "delete_old_cluster.sh");  // it names the directory that the new data will be in
-  if (!failure.empty()) throw Failed(failure + reports_in(data, failure));
+  if (!failure.empty()) throw Failure(failure + reports_in(data, failure));
 }
 
 // Visits pg_waldump's line for each record from `from` to the last checkpoint of `until`. `dump` is a scratch file.
@@ -71,7 +71,7 @@ void for_each_record(const fs::path& bin_dir, const fs::path& wal, model::Lsn fr
             model::format_lsn(from), "-e", model::format_lsn(end)},
            {});
   std::ifstream records(dump);
-  if (records.peek() != 'r') throw Failed("pg_waldump shows no record at " + model::format_lsn(from));  // "rmgr: "
+  if (records.peek() != 'r') throw Failure("pg_waldump shows no record at " + model::format_lsn(from));  // "rmgr: "
   for (std::string line; std::getline(records, line);) visit(line);
 }
 
@@ -87,7 +87,7 @@ void refuse_change_of(const std::set<std::string>& linked, const std::string& li
   static const std::regex block(R"(blkref #\d+: rel \d+/(\d+/\d+))");
   for (std::sregex_iterator at(line.begin(), line.end(), block), end; at != end; ++at) {
     if (linked.contains(at->str(1)))
-      throw Failed(
+      throw Failure(
           fmt::format("PostgreSQL {} has changed a table or index while pg_upgrade ran. Look for a library "
                       "that writes by itself, and take it out for the upgrade: {}",
                       version, line));
@@ -99,7 +99,7 @@ model::Lsn start_of_wal_in(const fs::path& wal, std::uint64_t segment_size) {
   for (const auto& entry : fs::directory_iterator(wal)) {
     if (postgres::is_wal_file(entry.path().filename().native())) files.insert(entry.path().filename());
   }
-  if (files.empty()) throw Failed(wal.string() + " has no WAL");
+  if (files.empty()) throw Failure(wal.string() + " has no WAL");
   return postgres::start_of_wal_file(*files.begin(), segment_size);
 }
 
@@ -137,7 +137,7 @@ void while_it_runs(const PrivateServer& server, const Texts& settings, std::stri
   server.start(settings);
   const std::string failure = failure_of(work);
   server.stop();
-  if (!failure.empty()) throw Failed(fmt::format("{}: {}", if_it_fails, failure));
+  if (!failure.empty()) throw Failure(fmt::format("{}: {}", if_it_fails, failure));
 }
 
 void require_plain_paths(const Upgrade& upgrade) {
@@ -181,11 +181,11 @@ void prove_that_nothing_wrote(const Upgrade& upgrade, const UpgradeOrder& stoppe
   const model::ControlData old_end = control_of(upgrade.old_bin, stand_in),
                            new_end = control_of(upgrade.new_bin, new_data);
   if (old_end.cluster_state != "shut down" || new_end.cluster_state != "shut down")
-    throw Failed("a server of pg_upgrade has not stopped cleanly: try again");
+    throw Failure("a server of pg_upgrade has not stopped cleanly: try again");
   // The stop of an earlier release has not noted them. Each transaction that writes also shows in the WAL.
   const std::string before = stopped.counters, after = counters_of(upgrade.old_bin, stand_in);
   if (!before.empty() && before != after)
-    throw Failed(
+    throw Failure(
         fmt::format("something has written to the old cluster while pg_upgrade ran ({}; then {}). Look for a "
                     "library that writes by itself, and take it out for the upgrade",
                     before, after));
@@ -197,7 +197,7 @@ void prove_that_nothing_wrote(const Upgrade& upgrade, const UpgradeOrder& stoppe
   for_each_record(upgrade.old_bin, old_data / "pg_wal", stopped.checkpoint, old_end, stand_in / "records",
                   [&](const std::string& line) {
                     if (line.starts_with("rmgr: Transaction"))
-                      throw Failed("a transaction has written to the old cluster while pg_upgrade ran: " + line);
+                      throw Failure("a transaction has written to the old cluster while pg_upgrade ran: " + line);
                     refuse_change_of(in_old, line, upgrade.from);
                   });
   // pg_upgrade empties the new WAL after it has linked the files.

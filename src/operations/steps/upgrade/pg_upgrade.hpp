@@ -26,7 +26,7 @@ void run_pg_upgrade(const Upgrade& upgrade, const Texts& settings);
 
 // The counters in a control file that any transaction, new object or shared lock moves.
 std::string counters_of(const fs::path& bin_dir, const fs::path& data);
-// Throws Failed if the control files or the WAL of either cluster show a write. `stopped` has the checkpoint and the
+// Throws Failure if the control files or the WAL of either cluster show a write. `stopped` has the checkpoint and the
 // counters of the clean stop. REQUIRES: pg_upgrade has ended, and both servers are stopped.
 void prove_that_nothing_wrote(const Upgrade& upgrade, const UpgradeOrder& stopped);
 

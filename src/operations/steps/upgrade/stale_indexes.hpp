@@ -1,5 +1,5 @@
 // Indexes that pg_upgrade carries over, and that the new version reads differently. They are marked invalid before any
-// client gets in, so that no query reads them, and are then rebuilt. Everything throws Failed.
+// client gets in, so that no query reads them, and are then rebuilt. Everything throws Failure.
 //
 // They cannot be rebuilt sooner: that would empty their files, which the old data shares for the way back.
 #pragma once

@@ -95,10 +95,10 @@ setup::FileTexts Upgrade::file_with(const fs::path& bin_dir) const {
   const std::string key = has_key ? "postgresql.bin_dir" : "postgresql.data_dir";
   const std::string path = setup::home_of(node.source, settings::load(node.source), key);
   const auto text = setup::read_own_configuration(node.source, path);
-  if (!text) throw Failed(text.error());
+  if (!text) throw Failure(text.error());
   const auto changed = has_key ? setup::with_value(*text, key, json::value(bin_dir.string()))
                                : setup::with_key_beside(*text, key, "bin_dir", bin_dir);
-  if (!changed) throw Failed("it is no plain line of its own in " + path);
+  if (!changed) throw Failure("it is no plain line of its own in " + path);
   return {{path, *changed}};
 }
 

@@ -38,7 +38,7 @@ struct Upgrade {
   std::vector<fs::path> in_tablespaces(const fs::path& data, const std::string& version) const;
   // A directory that has nothing but the control file that pg_upgrade has renamed in `data`, under its proper name.
   fs::path with_old_control_file(const fs::path& data) const;
-  // The node's file with these programs. Throws Failed if it is not ours to change.
+  // The node's file with these programs. Throws Failure if it is not ours to change.
   setup::FileTexts file_with(const fs::path& bin_dir) const;
   // Makes the agent use these programs from its next start on: by that file, or else by a note beside the data.
   void use_programs(const fs::path& bin_dir) const;

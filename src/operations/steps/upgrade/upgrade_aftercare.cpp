@@ -62,7 +62,7 @@ void await_own_server(const Node& node) {
     failure = failure_of([&] { ask(node.login(), "SELECT"); });
     if (failure.empty()) return;
   }
-  throw Failed("the old data stays until the new server runs here, and `why` tells what it waits for: " + failure);
+  throw Failure("the old data stays until the new server runs here, and `why` tells what it waits for: " + failure);
 }
 
 // The old system's WAL up to the checkpoint at which it stopped serving, as far as the archive lacks it.
@@ -80,7 +80,7 @@ void archive_old_wal(const Node& node, const UpgradeOrder& order) {
     tell_progress("archiving " + file);
     const fs::path mark = wal / "archive_status" / file;
     if (const std::string failure = failure_of([&] { tool->push_wal(wal / file, stand_in); }); !failure.empty())
-      throw Failed(
+      throw Failure(
           fmt::format("the archive does not take the last WAL of PostgreSQL {}. Mend it, or give that WAL up by "
                       "removing the files *.ready in {}: {}: {}",
                       upgrade.from, mark.parent_path().string(), file, failure));
@@ -125,7 +125,7 @@ void require_file_of_each_relation(const Node& node) {
     }
   }
   if (!missing.empty())
-    throw Failed(
+    throw Failure(
         fmt::format("these have no file, so the old data stays in {} and in the tablespaces. Put the files back "
                     "from there, or drop the relations; `reinit` mends a standby: {}",
                     node.work().string(), fmt::join(missing, "; ")));

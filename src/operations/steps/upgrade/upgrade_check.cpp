@@ -1,4 +1,4 @@
-// All that can be tried of an upgrade while the cluster serves. Each check throws Failed with the remedy.
+// All that can be tried of an upgrade while the cluster serves. Each check throws Failure with the remedy.
 #include <fstream>
 
 #include "host/packages.hpp"
@@ -46,7 +46,7 @@ FROM pg_extension)")) {
     if (versions.contains(line)) here = versions.at(line);
     if (here.contains(line)) line.insert(line.size() - 1, " VERSION " + sql_literal(here.at(line)));
   }
-  if (!changed.flush()) throw Failed("cannot write " + to.string());
+  if (!changed.flush()) throw Failure("cannot write " + to.string());
 }
 
 void try_parameters(const Upgrade& upgrade, const PrivateServer& trial) {
@@ -157,12 +157,12 @@ WHERE datname ~ '[^ -~]' AND encoding <> 0 AND (SELECT encoding FROM pg_database
 
 void check_programs(const Upgrade& upgrade) {
   if (!fs::exists(upgrade.new_bin / "pg_upgrade"))
-    throw Failed(fmt::format("{} has no pg_upgrade: {}, or name its programs with --bin-dir", upgrade.new_bin.string(),
-                             host::how_to_install(std::stoi(upgrade.to))));
+    throw Failure(fmt::format("{} has no pg_upgrade: {}, or name its programs with --bin-dir", upgrade.new_bin.string(),
+                              host::how_to_install(std::stoi(upgrade.to))));
   const int version =
       postgres::parse_version_output(run({upgrade.new_bin / "postgres", "--version"})).value_or(0) / 10000;
   if (std::to_string(version) != upgrade.to)
-    throw Failed(
+    throw Failure(
         fmt::format("{} has PostgreSQL {}: name the new programs with --bin-dir", upgrade.new_bin.string(), version));
 }
 
@@ -176,7 +176,7 @@ void check_room(const Upgrade& upgrade) {
   require_room(node.data(), 3 * catalogs);  // themselves, their WAL, and what is sent
   if (const std::uint64_t wal = catalogs + 3 * upgrade.wal_segment_size();
       fs::space(node.data() / "pg_wal").available < wal)
-    throw Failed(
+    throw Failure(
         fmt::format("{} needs {} MB for the new WAL: make room", (node.data() / "pg_wal").string(), wal >> 20U));
 }
 
@@ -193,13 +193,13 @@ SELECT current_setting('archive_command') NOT IN ('', '(disabled)', 'true', '/bi
   CASE WHEN current_setting('archive_mode') <> 'off' THEN current_setting('archive_library', true) END)")
                               .at(0);
   if (!archiving[1].empty())
-    throw Failed(
+    throw Failure(
         fmt::format("the archive of the library {} would get WAL of two systems: take archive_library out for "
                     "the upgrade, and give it a new archive afterwards",
                     archiving[1]));
   if (node.settings.dynamic.backup.stanza.empty()) {
     if (archiving[0] == "t" || node.settings.postgresql.recovery_conf.contains("restore_command"))
-      throw Failed(
+      throw Failure(
           "the archive would get WAL of two systems: run `backup setup` if it is pgBackRest's, else take "
           "archive_command and restore_command out for the upgrade");
     return;
@@ -207,20 +207,20 @@ SELECT current_setting('archive_command') NOT IN ('', '(disabled)', 'true', '/bi
   const std::string failure =
       failure_of([&] { backup_tool(node)->try_on(trial.data, trial.data.parent_path() / "repository"); });
   if (!failure.empty())
-    throw Failed(fmt::format("pgBackRest does not know PostgreSQL {}: install a newer one ({})", upgrade.to,
-                             postgres::lines_of(failure).front()));
+    throw Failure(fmt::format("pgBackRest does not know PostgreSQL {}: install a newer one ({})", upgrade.to,
+                              postgres::lines_of(failure).front()));
 }
 
 // On the standby that is kept back: throws if it could not lead with the old version.
 void check_kept_standby(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   if (node.settings.tags.nofailover())
-    throw Failed(
+    throw Failure(
         "it may never lead, by its tag nofailover or failover_priority, and so is no way back: change the tag, "
         "or keep another standby back");
-  if (major_version_in(node.data()) != upgrade.from) throw Failed("it has no data of PostgreSQL " + upgrade.from);
+  if (major_version_in(node.data()) != upgrade.from) throw Failure("it has no data of PostgreSQL " + upgrade.from);
   if (const std::string failure = failure_of([&] { control_of(upgrade.old_bin, node.data()); }); !failure.empty())
-    throw Failed(
+    throw Failure(
         fmt::format("the way back needs PostgreSQL {} in {}: {}", upgrade.from, upgrade.old_bin.string(), failure));
 }
 
@@ -316,7 +316,7 @@ ServerFacts describe_for_upgrade(const Node& node) {
 
 UpgradeCheckResult check_upgrade(const Node& node, const UpgradeOrder& order) {
   if (order.edition != kEditionOfUpgrade)
-    throw Failed("this member runs another release of Matriarch than the command: install the same one on every node");
+    throw Failure("this member runs another release of Matriarch than the command: install the same one on every node");
   const system::Fd lock = node.lock("check");
   return UpgradeCheck(node, order).run();
 }

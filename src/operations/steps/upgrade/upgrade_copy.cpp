@@ -46,7 +46,7 @@ void take_base_backup(const Upgrade& upgrade, const fs::path& bin_dir, const Ser
                               ? model::postgres_url(remote->host, remote->port, settings.postgresql.database)
                               : upgrade.node.store.leader_url;
   const auto login = postgres::source_conninfo(settings, {.conn_url = url}, settings.postgresql.replication);
-  if (!login) throw Failed("there is no primary to copy from: see `status`");
+  if (!login) throw Failure("there is no primary to copy from: see `status`");
   LocalSite local(upgrade.node);
   const postgres::HandedConninfo handed = must(local.finish(postgres::hand_to_tool(*local.site(), *login)));
   remove_ours(into);
@@ -135,7 +135,7 @@ void copy_anew(const Upgrade& upgrade, const fs::path& bin_dir, const ServerFact
 void copy_from_primary(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   const fs::path bin_dir = order.source.version == upgrade.to ? upgrade.new_bin : upgrade.old_bin;
-  if (server_runs(node.bin_dir(), node.data())) throw Failed("a server runs on this member's data: stop it");
+  if (server_runs(node.bin_dir(), node.data())) throw Failure("a server runs on this member's data: stop it");
   copy_anew(upgrade, bin_dir, order.source);
   upgrade.use_programs(bin_dir);
 }

@@ -58,9 +58,9 @@ void remove_new_directories(const Upgrade& upgrade) {
 void try_directory(const fs::path& directory) {
   std::error_code error;
   if (!fs::create_directory(directory, error))
-    throw Failed(error ? fmt::format("{} cannot be made ({}): let PostgreSQL's user write there", directory.string(),
-                                     error.message())
-                       : directory.string() + " is in the way: move it away");
+    throw Failure(error ? fmt::format("{} cannot be made ({}): let PostgreSQL's user write there", directory.string(),
+                                      error.message())
+                        : directory.string() + " is in the way: move it away");
   fs::remove(directory);
 }
 
@@ -79,14 +79,14 @@ void require_free_places(const Upgrade& upgrade) {
 void try_places(const Upgrade& upgrade, const fs::path& scratch) {
   const fs::path data = upgrade.node.data();
   for (const fs::path& left : {upgrade.former_data(), moving_data(upgrade), whole_old_directory(upgrade)}) {
-    if (fs::exists(left)) throw Failed(left.string() + " is left of another upgrade: remove it");
+    if (fs::exists(left)) throw Failure(left.string() + " is left of another upgrade: remove it");
   }
   require_free_places(upgrade);
   for (const fs::path& directory : upgrade.in_tablespaces(data, upgrade.to)) try_directory(directory);
   for (const fs::path& directory : upgrade.in_tablespaces(data, upgrade.from)) {
     if (const auto mounts = mounts_below(directory); !mounts.empty())
-      throw Failed(mounts.front().string() +
-                   " is a mount point among PostgreSQL's own files: mount that disk at the tablespace's directory");
+      throw Failure(mounts.front().string() +
+                    " is a mount point among PostgreSQL's own files: mount that disk at the tablespace's directory");
   }
   try_directory(upgrade.former_wal());
   // A database that is a link to another disk would come back onto this one, where its files cannot be linked.
@@ -95,7 +95,7 @@ void try_places(const Upgrade& upgrade, const fs::path& scratch) {
     std::error_code error;
     fs::create_hard_link(entry / "PG_VERSION", scratch / "link", error);
     if (error)
-      throw Failed(
+      throw Failure(
           fmt::format("the files of {} cannot be linked to {} ({}): move them to the data directory's disk, "
                       "or into a tablespace",
                       entry.string(), scratch.string(), error.message()));
@@ -118,7 +118,7 @@ void exchange_data(const Upgrade& upgrade) {
   exchange_whole_directories_back(upgrade);
   const fs::path data = upgrade.node.data(), moving = moving_data(upgrade);
   if (!fs::exists(upgrade.former_data())) {
-    if (major_version_in(upgrade.new_data()) != upgrade.to) throw Failed("this member has no new data");
+    if (major_version_in(upgrade.new_data()) != upgrade.to) throw Failure("this member has no new data");
     must(system::make_private_directory(moving));
     must(system::sync_path(upgrade.node.work()));
     move_wal_files(data / "pg_wal", upgrade.former_wal());
@@ -163,7 +163,7 @@ void exchange_back(const Upgrade& upgrade) {
 
 void discard_new_data(const Upgrade& upgrade) {
   const fs::path data = upgrade.node.data();
-  if (major_version_in(data) != upgrade.from) throw Failed(data.string() + " is not of PostgreSQL " + upgrade.from);
+  if (major_version_in(data) != upgrade.from) throw Failure(data.string() + " is not of PostgreSQL " + upgrade.from);
   stop_server(upgrade.new_bin, upgrade.new_data(), "immediate");
   if (fs::exists(upgrade.new_data()) && !fs::exists(upgrade.node.work() / "untouched")) {
     for (const fs::path& directory : upgrade.in_tablespaces(data, upgrade.to)) remove_ours(directory);

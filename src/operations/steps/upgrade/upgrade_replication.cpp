@@ -123,7 +123,7 @@ class Drain {
       left = watch_.ask_column(kEndOtherSessions);
       if (left.empty()) return;
     }
-    throw Failed(
+    throw Failure(
         fmt::format("the logical slots cannot be drained, because these do not end: {}", fmt::join(left, ", ")));
   }
 
@@ -131,7 +131,7 @@ class Drain {
   void pass_over_nothing(const std::string& slot, const std::string& database, const std::string& end) {
     Session& session = databases_.at(database);
     if (const std::string why = unread_in(session, slot, kTimeToDrain); !why.empty())
-      throw Failed(not_drained(slot, why, false));
+      throw Failure(not_drained(slot, why, false));
     session.ask(fmt::format("SELECT pg_replication_slot_advance({}, '{}')", sql_literal(slot), end));
   }
 

@@ -23,7 +23,7 @@ void sync_file_systems(const fs::path& data) {
   places["."] = data;
   for (const auto& [link, place] : places) {
     const system::Fd directory(::open(place.c_str(), O_RDONLY | O_CLOEXEC));
-    if (::syncfs(directory.get()) != 0) throw Failed(place.string() + " cannot be written to its disk");
+    if (::syncfs(directory.get()) != 0) throw Failure(place.string() + " cannot be written to its disk");
   }
 }
 
@@ -78,7 +78,7 @@ Upgraded upgrade_primary(const Node& node, const UpgradeOrder& order) {
   if (!fs::exists(node.work() / "untouched"))
     make_empty_cluster(upgrade);
   else if (control_of(upgrade.old_bin, node.data()).checkpoint_lsn != order.checkpoint)
-    throw Failed("the primary has run again since it was stopped");
+    throw Failure("the primary has run again since it was stopped");
   require_free_places(upgrade);
   fs::remove(node.work() / "untouched");
   must(system::sync_path(node.work()));
@@ -107,7 +107,7 @@ void fetch_catalogs(const Node& node) {
   std::ofstream file(node.work() / "catalogs", std::ios::binary);
   for (std::string part = node.read_catalogs(0); !part.empty();
        part = node.read_catalogs(static_cast<std::uint64_t>(file.tellp()))) {
-    if (!(file << part).flush()) throw Failed("cannot write to " + node.work().string());
+    if (!(file << part).flush()) throw Failure("cannot write to " + node.work().string());
   }
 }
 
@@ -155,7 +155,7 @@ Server undo(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   if (is_exchange_begun(upgrade)) {
     if (!is_held(node.settings) || new_server_has_run(upgrade, new_checkpoint_in(order)))
-      throw Failed("the new server may have run here: the old data is of no use");
+      throw Failure("the new server may have run here: the old data is of no use");
     exchange_back(upgrade);
   }
   if (is_held(node.settings)) stop_server(upgrade.old_bin, node.data());
