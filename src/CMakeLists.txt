@@ -11,11 +11,11 @@ target_compile_definitions(matriarch_net PRIVATE BOOST_ENABLE_ASSERT_HANDLER)  #
 
 # One library, so that modules can share a batch. Each batch takes about half a minute without optimisation.
 matriarch_library(modules
-  MODULES agent checks consensus ctl host model node operations peers pod poolers postgres rest routers rules runtime settings setup store succession tools
+  MODULES agent checks client consensus ctl host model node node_files operations peers pod poolers postgres rest routers rules runtime settings setup store succession tools
   LIBRARIES matriarch_guardian matriarch_net CLI11::CLI11 OpenSSL::Crypto PkgConfig::CARES PkgConfig::LIBPQ PkgConfig::LIBUV PkgConfig::RAFT
             PkgConfig::SASL ${spdlog} yaml-cpp
-  BATCHES "model/|succession/|rules/" "checks/|host/|settings/|setup/" "agent/|peers/|rest/|runtime/" "store/" "pod/" "consensus/|tools/" "routers/"
-          "postgres/(connection|files|formats|process|rehearsal)/|node/" "postgres/|poolers/" "operations/" "ctl/commands/|ctl/showing/" "ctl/")
+  BATCHES "model/|succession/|rules/" "checks/|host/|settings/|node_files/" "agent/|peers/|rest/|runtime/" "store/" "pod/" "consensus/|tools/" "routers/|setup/"
+          "postgres/(connection|files|formats|process|rehearsal)/|node/" "postgres/|poolers/" "operations/" "ctl/commands/|ctl/showing/" "ctl/|client/")
 file(GLOB dashboard CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/rest/dashboard/*)
 add_custom_command(OUTPUT dashboard_files.cpp DEPENDS ${dashboard} ${DYGRAPHS} ${PROJECT_SOURCE_DIR}/cmake/embed.cmake
   COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_CURRENT_SOURCE_DIR}/rest/dashboard -DLIBRARY=${DYGRAPHS} -DSOURCE=dashboard_files.cpp -P ${PROJECT_SOURCE_DIR}/cmake/embed.cmake)

@@ -1,57 +1,41 @@
-// What every command works with: the configuration, the store, the members' APIs, the operator.
+// What every command works with: a client of the cluster, and the operator's terminal.
 #pragma once
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/io_context.hpp>
 #include <boost/json.hpp>
-#include <memory>
-#include <optional>
 #include <ostream>
 #include <string>
-#include <vector>
 
-#include "ctl/command.hpp"
-#include "ctl/reaching/configuration.hpp"
-#include "ctl/ctl.hpp"
+#include "checks/facts.hpp"
+#include "client/client.hpp"
 #include "ctl/asking/prompt.hpp"
-#include "ctl/reaching/store_members.hpp"
-#include "net/blocking.hpp"
-#include "system/wait.hpp"
-
-namespace matriarch::checks {
-struct Program;
-}
+#include "ctl/command.hpp"
+#include "ctl/ctl.hpp"
 
 namespace matriarch::ctl {
 
-class Context {
- public:
-  Context(std::string program, const World& world, Streams streams, GlobalOptions options);
-  ~Context();
+using checks::Answered;
+using checks::Facts;
+using checks::MemberFacts;
+using checks::StoreMembers;
+using client::Call;
+using client::CallResult;
+using client::Client;
+using client::describe;
+using client::kProbe;
+using client::object_if_ok;
+using client::object_in;
 
-  // Reads the configuration; throws Failure.
-  void load();
-  // That of a file that this command has written.
-  void load(const std::string& file);
-  // That of a service, with its environment in place of the operator's.
-  void load(const settings::LocalSource& source);
-  const model::Settings& settings() const { return settings_; }
-  // As it is written, read anew.
-  settings::Loaded local_configuration() const;
-  const std::string& program() const { return program_; }
+class Context : public Client {
+ public:
+  Context(std::string program, const World& world, Streams streams, client::GlobalOptions options, const setup::LocalServers& local_servers);
+
   // From now on that is the command. One may run another.
   void begin(const Command& command);
   const Command& row() const { return *row_; }
+  // Throws Failure unless this is root: such a command writes to /etc and controls a service.
+  void require_root() const;
   // "patronictl list".
-  std::string command() const { return program_ + " " + std::string(row_->name); }
-  void only_look() { is_dry_run_ = true; }
-  bool is_dry_run() const { return is_dry_run_; }
-  // How a command that is suggested begins, so that it finds the same cluster: "matriarch -c /etc/matriarch.yml".
-  std::string invocation() const;
-  // The same for advice, which may be for another host.
-  checks::Program program_in_advice() const;
-  // A refusal by a member makes the exit code 1.
-  bool strict() const { return strict_; }
+  std::string command() const { return program() + " " + std::string(row_->name); }
   Streams& streams() { return streams_; }
   // For people. Goes nowhere after `answer_in_json`.
   std::ostream& out() { return answers_in_json_ ? nowhere_ : streams_.out; }
@@ -67,89 +51,17 @@ class Context {
   void print_json(const boost::json::value& document);
   // What documents begin with: {"schema": "matriarch.KIND/1", "generated_at": ..., "cluster": ...}.
   boost::json::object begin_document(std::string_view kind, const std::string& cluster) const;
-  model::WallTime wall_now() const { return world_.wall_now(); }
-  const std::map<std::string, std::string>& environment() const { return world_.environment; }
-  const LocalServers& local_servers() const { return world_.local_servers; }
-  const AreListening& are_listening() const { return world_.are_listening; }
-  boost::asio::io_context& io() { return io_; }
-
-  // The name given, else the configured scope; throws Failure when there is neither.
-  std::string cluster_name(const std::optional<std::string>& given) const;
-  // The same for the first of a command's positional arguments.
-  std::string cluster_in(const Words& names) const { return cluster_name(names.empty() ? std::nullopt : std::optional(names[0])); }
-  // A linearizable read of the cluster; throws Failure.
-  std::shared_ptr<const model::Cluster> read(const std::string& cluster);
-  ports::StoreResult<std::shared_ptr<const model::Cluster>> try_read(const std::string& cluster);
-  ports::Store& store(const std::string& cluster);
-  // The one that next_store names, by the configuration as it is now. Reads follow the cluster there. Throws Failure.
-  ports::Store& next_store();
-  model::Milliseconds store_timeout() const;
-  std::string store_kind() const;
-  // A member's API stands for the store.
-  bool asks_member() const { return !api_url_.empty(); }
-  // That member runs Patroni or an earlier version, and the last read lacks what only the store has.
-  bool sees_only_part() const { return sees_only_part_; }
-  const std::string& api_url() const { return api_url_; }
-  // "/service/orders/".
-  std::string key_prefix(const std::string& cluster) const;
-  // Throws Failure when the configuration is of another store.
-  StoreOperations embedded_store() const;
-  // What it says of itself; nothing when the configuration is of another store. Never throws for what does not answer.
-  std::optional<StoreMembers> store_members() const;
-
-  CallResult call(Call call);
-  // For a coroutine.
-  boost::asio::awaitable<CallResult> begin_call(Call call);
-  // All at once; results in the order of the calls.
-  std::vector<CallResult> call_all(std::vector<Call> calls);
-  // Throws Failure where a cluster of that name is not in the store, and names the one that is.
-  void check_known(const std::string& cluster, const model::Cluster& found);
-  // From now on that is a hint on stderr, and the cluster an empty one: scripts poll for a cluster that is being made.
-  void allow_unknown_cluster() { allows_unknown_cluster_ = true; }
-  // From now on the member that stands for the store is read with the login, so that an admin gets no masks.
-  void ask_for_secrets() { asks_for_secrets_ = true; }
-  // Its lines go to progress(), and calls that are under way go on during its pauses.
-  system::Wait waiting(model::Milliseconds limit, model::Milliseconds pause);
-  void sleep_for(model::Milliseconds duration);  // between the rounds of what has no end
-  // With what every connection of this tool has.
-  std::expected<StatementAnswer, StatementFailure> run_statement(std::map<std::string, std::string> conninfo, const std::string& sql,
-                                                                std::optional<bool> in_recovery);
-  std::unique_ptr<SqlSession> open_session(std::map<std::string, std::string> conninfo) const;
-
-  // Runs a coroutine to its end.
-  template <typename T>
-  T wait(boost::asio::awaitable<T> work) { return net::result_of(io_, std::move(work)); }
+  const setup::LocalServers& local_servers() const { return local_servers_; }
 
  private:
-  std::string scope_told_by_member();
-  std::string why_node_ended() const;
-  void look_for_next_store();
-  std::shared_ptr<const model::Cluster> follow_move(bool is_closed);
-  ports::StoreResult<std::shared_ptr<const model::Cluster>> ask_member(const std::string& cluster);
+  static client::Operator at_terminal_of(Context* context);
 
-  std::string program_;
-  const World& world_;
   Streams streams_;
-  GlobalOptions options_;
   Prompt prompt_;
+  const setup::LocalServers& local_servers_;
   const Command* row_ = nullptr;
-  bool strict_ = true;
-  bool is_dry_run_ = false;
   bool answers_in_json_ = false;
-  bool allows_unknown_cluster_ = false;
-  bool asks_for_secrets_ = false;
-  bool sees_only_part_ = false;
   std::ostream nowhere_{nullptr};
-  model::Settings settings_;
-  std::optional<model::Settings> next_settings_;
-  std::string api_url_;  // of the member that is asked instead of the store; empty: none
-  boost::asio::io_context io_;
-  std::map<std::string, std::unique_ptr<ports::Store>> stores_;
-  std::unique_ptr<ports::Store> next_store_;
-  std::unique_ptr<MemberCalls> calls_;
 };
-
-// A member's refusal or a failed call in words: "status code=401, (no auth header received)" or "connection refused".
-std::string describe(const CallResult& result);
 
 }  // namespace matriarch::ctl

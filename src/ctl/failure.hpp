@@ -1,4 +1,4 @@
-// How a command ends early. Thrown inside this room only; ctl::run turns them into output and exit codes.
+// How a command ends early. ctl::run turns them into output and exit codes.
 #pragma once
 
 #include <string>

@@ -15,7 +15,7 @@ namespace matriarch::ctl {
 namespace {
 
 struct Split {
-  GlobalOptions options;
+  client::GlobalOptions options;
   bool help = false;
   std::string command;
   Words rest;
@@ -83,7 +83,7 @@ void print_usage(std::ostream& out, const std::string& program) {
   throw HelpRequested{text};
 }
 
-int dispatch(const std::string& program, const Split& split, const World& world, const Streams& streams) {
+int dispatch(const std::string& program, const Split& split, const World& world, const Streams& streams, const setup::LocalServers& local_servers) {
   if (split.help) {
     print_usage(streams.out, program);
     return 0;
@@ -98,7 +98,7 @@ int dispatch(const std::string& program, const Split& split, const World& world,
   const auto* command = find_row(words);
   if (!command) fail_globally(program, fmt::format("No such command '{}'.", split.command));
   if (command->run == nullptr) explain_family(program, *command, split.rest);
-  Context context(program, world, streams, split.options);
+  Context context(program, world, streams, split.options, local_servers);
   // Who asks for help may not have a configuration yet. Patroni's tool reads it first.
   const bool asks_for_help = (context.strict() || !command->family().empty()) && std::ranges::count(words, "--help") > 0;
   if (command->configuration == Loads::kFirst && !asks_for_help) context.load();
@@ -107,7 +107,7 @@ int dispatch(const std::string& program, const Split& split, const World& world,
 
 }  // namespace
 
-int run(const std::string& program, std::vector<std::string> arguments, const World& world, Streams terminal) {
+int run(const std::string& program, std::vector<std::string> arguments, const World& world, Streams terminal, const setup::LocalServers& local_servers) {
   if (terminal.owns_process) abort_on_interrupt();
   VisibleBuffer out_buffer(terminal.out), err_buffer(terminal.err);
   std::ostream out(&out_buffer), err(&err_buffer);
@@ -122,7 +122,7 @@ int run(const std::string& program, std::vector<std::string> arguments, const Wo
     return code;
   };
   try {
-    const int code = dispatch(program, line, world, streams);
+    const int code = dispatch(program, line, world, streams, local_servers);
     streams.out.flush();
     return code;
   } catch (const UsageError& error) {

@@ -1,6 +1,6 @@
 #include "main/member_settings.hpp"
 
-#include "setup/peers_file.hpp"
+#include "node_files/peers_file.hpp"
 
 namespace matriarch::main {
 
@@ -14,7 +14,7 @@ consensus::MemberSettings member_settings(const model::Settings& settings) {
   member.raft_listen = to_address(embedded.listen);
   member.raft_advertise = consensus::to_string(to_address(embedded.advertise));
   for (const auto& peer : embedded.peers) member.peers.push_back(consensus::to_string(to_address(peer)));
-  for (const auto& peer : setup::peers_in(embedded.peers_file)) member.peers.push_back(peer);
+  for (const auto& peer : node_files::peers_in(embedded.peers_file)) member.peers.push_back(peer);
   member.security = {.secret = embedded.secret,
                      .certfile = embedded.tls.certfile,
                      .keyfile = embedded.tls.keyfile,

@@ -38,16 +38,16 @@ std::vector<bool> are_listening(const std::vector<model::HostPort>& addresses, m
   return net::take_connections(endpoints, time);
 }
 
-std::expected<ctl::StatementAnswer, ctl::StatementFailure> run_statement(const std::map<std::string, std::string>& conninfo, const std::string& sql,
+std::expected<client::StatementAnswer, client::StatementFailure> run_statement(const std::map<std::string, std::string>& conninfo, const std::string& sql,
                                                                         std::optional<bool> in_recovery) {
   auto result = postgres::run_statement(conninfo, sql, in_recovery);
   if (!result) {
-    using At = ctl::StatementFailure::At;
+    using At = client::StatementFailure::At;
     const auto& error = result.error();
     const At at = error.connected ? At::kStatement : error.wrong_state ? At::kChoice : At::kConnection;
-    return std::unexpected(ctl::StatementFailure{.at = at, .sqlstate = error.sqlstate, .what = error.what});
+    return std::unexpected(client::StatementFailure{.at = at, .sqlstate = error.sqlstate, .what = error.what});
   }
-  ctl::StatementAnswer answer{.columns = {}, .rows = {}, .tag = result->tag};
+  client::StatementAnswer answer{.columns = {}, .rows = {}, .tag = result->tag};
   for (const auto& column : result->columns) answer.columns.push_back(column.name);
   for (const auto& row : result->rows) {
     auto& values = answer.rows.emplace_back();
@@ -81,14 +81,15 @@ bool is_operator_command(const std::vector<std::string>& arguments) {
 }
 
 int run_operator(int argc, char** argv) {
-  ctl::World world{.open_store = open_records, .environment = process_environment(), .wall_now = [] {
+  const client::World world{.open_store = open_records, .environment = process_environment(), .wall_now = [] {
                      return model::WallTime(std::chrono::duration_cast<std::chrono::microseconds>(system::realtime()));
-                   }, .open_embedded = store_operations, .run_statement = run_statement, .local_servers = local_servers(),
+                   }, .open_embedded = store_operations, .run_statement = run_statement,
                    .are_listening = are_listening, .open_session = open_sql_session};
-  world.local_servers.examine = examine_before_start;
+  setup::LocalServers servers = local_servers();
+  servers.examine = examine_before_start;
   std::vector<std::string> arguments(argv + 1, argv + argc);
   hide_token(argc, argv);
-  return ctl::run(std::filesystem::path(argv[0]).filename().string(), std::move(arguments), world, ctl::Streams{.in = std::cin, .out = std::cout, .err = std::cerr, .out_is_terminal = ::isatty(STDOUT_FILENO) == 1, .owns_process = true});
+  return ctl::run(std::filesystem::path(argv[0]).filename().string(), std::move(arguments), world, ctl::Streams{.in = std::cin, .out = std::cout, .err = std::cerr, .out_is_terminal = ::isatty(STDOUT_FILENO) == 1, .owns_process = true}, servers);
 }
 
 void print_first_commands(std::FILE* stream) {

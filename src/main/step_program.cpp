@@ -1,6 +1,6 @@
 #include <boost/asio/io_context.hpp>
 
-#include "ctl/reaching/member_calls.hpp"
+#include "client/member_calls.hpp"
 #include "main/programs.hpp"
 #include "model/json_fields.hpp"
 #include "net/blocking.hpp"
@@ -19,9 +19,9 @@ using node::process_environment;
 using node::why_files_are_closed;
 
 // From the primary that the store's record names, not the request: it gets this node's login.
-std::string catalogs_of_primary(boost::asio::io_context& io, ctl::MemberCalls& calls,
+std::string catalogs_of_primary(boost::asio::io_context& io, client::MemberCalls& calls,
                                 const boost::json::object& operation, std::uint64_t offset) {
-  const ctl::Call call{
+  const client::Call call{
       .api_url = model::text_at(operation.at("members").as_object(), model::text_at(operation, "primary")),
       .method = "POST",
       .endpoint = "matriarch/steps/catalogs",
@@ -70,7 +70,7 @@ int run_step_program(const std::string& file, const std::string& run_directory, 
     node.why_files_are_closed = why_files_are_closed(node.settings);
     node.store = operations::decode<operations::StoreSeen>(request.at("store").as_object());
     boost::asio::io_context io;
-    const auto calls = ctl::make_member_calls(io.get_executor(), node.settings, node.settings.ctl.insecure);
+    const auto calls = client::make_member_calls(io.get_executor(), node.settings, node.settings.ctl.insecure);
     node.read_catalogs = [&](std::uint64_t offset) {
       return catalogs_of_primary(io, *calls, request.at("operation").as_object(), offset);
     };

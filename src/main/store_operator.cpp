@@ -19,7 +19,7 @@ using namespace node;
 namespace {
 
 namespace admin = consensus::admin;
-using ctl::StoreAnswer;
+using client::StoreAnswer;
 
 // A change of members waits for the others; a member that was let in copies the log first.
 constexpr std::chrono::milliseconds kPatience{30'000};
@@ -60,9 +60,9 @@ StoreAnswer<T> with_store(const std::shared_ptr<const model::Settings>& settings
 
 }  // namespace
 
-ctl::StoreOperations store_operations(const model::Settings& settings) {
+client::StoreOperations store_operations(const model::Settings& settings) {
   const auto kept = std::make_shared<const model::Settings>(settings);
-  ctl::StoreOperations store;
+  client::StoreOperations store;
   store.status = [kept] {
     return with_store<boost::json::value>(kept, [](admin::Target target) {
       target.patience = kPatienceToLook;

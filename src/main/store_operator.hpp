@@ -1,10 +1,10 @@
 // The embedded store's administration for the command line.
 #pragma once
 
-#include "ctl/reaching/store_operations.hpp"
+#include "client/store_operations.hpp"
 
 namespace matriarch::main {
 
-ctl::StoreOperations store_operations(const model::Settings& settings);
+client::StoreOperations store_operations(const model::Settings& settings);
 
 }  // namespace matriarch::main

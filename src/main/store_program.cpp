@@ -17,9 +17,9 @@
 #include "node/configuration/reload.hpp"
 #include "runtime/endings.hpp"
 #include "runtime/journal.hpp"
-#include "setup/backup_repository.hpp"
-#include "setup/former_server.hpp"
-#include "setup/shared_secrets.hpp"
+#include "node_files/backup_repository.hpp"
+#include "node_files/former_server.hpp"
+#include "node_files/shared_secrets.hpp"
 #include "system/removed.hpp"
 #include "host/pod.hpp"
 #include "pod/membership.hpp"
@@ -81,7 +81,7 @@ int run(const Configuration& configuration, const std::string& run_directory, bo
   if (!is_witness) tell_of_shared_disk(embedded->data_dir, settings->postgresql.data_dir, journal);
   auto program = store_settings(*settings, *embedded, store_socket(run_directory));
   program.member.reread_secrets = [source = configuration.source()](consensus::raft::PeerSecurity& security) {
-    return setup::store_secrets(source).transform([&](const setup::SecretPair& secrets) {
+    return node_files::store_secrets(source).transform([&](const node_files::SecretPair& secrets) {
       if (!secrets.first.empty()) security.secret = secrets.first;  // the section `raft` has it under another name
       security.second_secret = secrets.second;
     });
@@ -101,7 +101,7 @@ int run(const Configuration& configuration, const std::string& run_directory, bo
 // What `create --from-backup` has recovered has not been a member's data yet.
 bool is_empty_directory(const std::string& path) {
   std::error_code failed;
-  if (std::filesystem::exists(std::filesystem::path(path) / setup::kRecoveredData, failed)) return true;
+  if (std::filesystem::exists(std::filesystem::path(path) / node_files::kRecoveredData, failed)) return true;
   return !std::filesystem::exists(path, failed) || std::filesystem::is_empty(path, failed);
 }
 
@@ -109,7 +109,7 @@ bool is_empty_directory(const std::string& path) {
 bool has_permit(const model::Settings& settings) {
   const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store);
   std::error_code failed;
-  return embedded != nullptr && std::filesystem::exists(setup::founding_permit(embedded->data_dir), failed);
+  return embedded != nullptr && std::filesystem::exists(node_files::founding_permit(embedded->data_dir), failed);
 }
 
 }  // namespace

@@ -153,4 +153,9 @@ std::string name_of(Enum value) {
   return codec::name_of_enumerator(boost::describe::enum_to_string(value, "k"));
 }
 
+// Null for an empty text.
+inline boost::json::value or_null(const std::string& text) {
+  return text.empty() ? boost::json::value() : boost::json::value(text);
+}
+
 }  // namespace matriarch::model

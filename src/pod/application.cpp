@@ -2,12 +2,12 @@
 
 #include "model/placeholders.hpp"
 #include "net/percent.hpp"
+#include "node_files/node_file.hpp"
+#include "node_files/passwords.hpp"
 #include "operations/steps/session.hpp"
 #include "pod/certificates.hpp"
 #include "pod/passwords.hpp"
 #include "postgres/logins/users.hpp"
-#include "setup/node_file.hpp"
-#include "setup/passwords.hpp"
 
 namespace matriarch::pod {
 namespace {
@@ -21,7 +21,7 @@ std::string password_of_owner(Pod& pod, const Application& app) {
   const auto make = [](const Secret& present) {
     if (!present["password"].empty()) return Texts();
     const std::string kept = read_own(kOwnersPasswordFile);
-    return Texts{{"password", kept.empty() ? must(setup::make_password()) : kept}};
+    return Texts{{"password", kept.empty() ? must(node_files::make_password()) : kept}};
   };
   const Secret secret = app.secret.empty() ? pod.api.fill(pod.release + "-app", make) : pod.api.secret(app.secret);
   std::string password = without_line_end(secret["password"]);
@@ -34,7 +34,7 @@ void make_owner(operations::Session& session, const model::Credentials& owner) {
   const auto found = session.ask(fmt::format(
       "SELECT rolpassword, pg_catalog.shobj_description(oid, 'pg_authid') FROM pg_catalog.pg_authid WHERE rolname = {}",
       sql_literal(owner.username)));
-  if (!found.empty() && setup::verifies(found[0][0], owner.username, owner.password)) return;
+  if (!found.empty() && node_files::verifies(found[0][0], owner.username, owner.password)) return;
   const std::string mark = fmt::format("COMMENT ON ROLE {} IS {}", session.connection().identifier(owner.username),
                                        sql_literal(kMarkOfOwner));
   if (!found.empty() && found[0][1] != kMarkOfOwner)

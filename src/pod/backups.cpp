@@ -2,8 +2,8 @@
 
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "node_files/passwords.hpp"
 #include "pod/passwords.hpp"
-#include "setup/passwords.hpp"
 
 namespace matriarch::pod {
 namespace {
@@ -28,27 +28,28 @@ Words assignments_of(Pod& pod, const Repository& repository) {
 
 std::string record_of(const Repository& repository, const Words& variables) {
   json::object record = model::encode(repository);
-  record["keys"] = setup::mark_of(fmt::format("{}", fmt::join(variables, "\n")));
+  record["keys"] = node_files::mark_of(fmt::format("{}", fmt::join(variables, "\n")));
   return json::serialize(record);
 }
 
 }  // namespace
 
-setup::BackupConfiguration configuration_of(Pod& pod, const Repository& repository) {
+node_files::BackupConfiguration configuration_of(Pod& pod, const Repository& repository) {
   settings::Environment environment = variables_of(pod, repository);
   environment.insert(pod.environment.begin(), pod.environment.end());
-  return {
-      repository.stanza, must(setup::repository_options({repository.repository, repository.options}, environment)), {}};
+  return {repository.stanza,
+          must(node_files::repository_options({repository.repository, repository.options}, environment)),
+          {}};
 }
 
 void begin_backup_file(Pod& pod, const model::Settings& settings) {
   if (!read_own(kBackupFile).empty()) return;
   write_own(kBackupFile, "");
   if (const Repository repository = pod.values().backup; !repository.repository.empty()) {
-    setup::BackupConfiguration configuration = configuration_of(pod, repository);
+    node_files::BackupConfiguration configuration = configuration_of(pod, repository);
     configuration.server = {{"pg1-path", settings.postgresql.data_dir},
                             {"pg1-user", settings.postgresql.superuser.username}};
-    write_own(kBackupFile, must(setup::text_of(configuration)));
+    write_own(kBackupFile, must(node_files::text_of(configuration)));
   }
 }
 

@@ -1,13 +1,13 @@
 // The repositories that the values name.
 #pragma once
 
+#include "node_files/backup_repository.hpp"
 #include "pod/pod.hpp"
-#include "setup/backup_repository.hpp"
 
 namespace matriarch::pod {
 
 // With the keys of its Secret.
-setup::BackupConfiguration configuration_of(Pod& pod, const Repository& repository);
+node_files::BackupConfiguration configuration_of(Pod& pod, const Repository& repository);
 
 // Gives a new volume pgBackRest's file. The members replace it if they have a newer one.
 void begin_backup_file(Pod& pod, const model::Settings& settings);

@@ -1,7 +1,7 @@
 #include "pod/certificates.hpp"
 
+#include "node_files/certificates.hpp"
 #include "pod/node_file.hpp"
-#include "setup/certificates.hpp"
 
 namespace matriarch::pod {
 namespace {
@@ -9,11 +9,11 @@ namespace {
 constexpr const char* kAuthorityKeyFile = "tls/ca.key";
 
 // One that was deleted comes back from this Pod's volume: clients trust it.
-setup::Authority cluster_authority(Pod& pod) {
+node_files::Authority cluster_authority(Pod& pod) {
   const Secret secret = pod.api.fill(pod.release + "-authority", [](const Secret& present) {
     if (!present["ca.crt"].empty() && !present["ca.key"].empty()) return Texts();
-    setup::Authority own{read_own(kAuthorityFile), read_own(kAuthorityKeyFile)};
-    if (own.certificate.empty() || own.key.empty()) own = must(setup::make_authority());
+    node_files::Authority own{read_own(kAuthorityFile), read_own(kAuthorityKeyFile)};
+    if (own.certificate.empty() || own.key.empty()) own = must(node_files::make_authority());
     return Texts{{"ca.crt", own.certificate}, {"ca.key", own.key}};
   });
   return {secret["ca.crt"], secret["ca.key"]};
@@ -29,20 +29,20 @@ Words names_for_certificate(const Pod& pod, const Values& values, const Words& h
   return names;
 }
 
-bool certificate_fits(const std::string& certificate, const Words& names, const setup::Authority& authority) {
-  return setup::is_signed_by(certificate, authority) &&
-         operations::without(names, setup::hosts_in(certificate)).empty();
+bool certificate_fits(const std::string& certificate, const Words& names, const node_files::Authority& authority) {
+  return node_files::is_signed_by(certificate, authority) &&
+         operations::without(names, node_files::hosts_in(certificate)).empty();
 }
 
 // Key and certificate share a file, so that nobody reads the one without the other.
-std::string own_pair(const Pod& pod, const Values& values, const setup::Authority& authority) {
+std::string own_pair(const Pod& pod, const Values& values, const node_files::Authority& authority) {
   const std::string nodes = pod.release + "-nodes";
   const Words names =
       names_for_certificate(pod, values, {pod.release, pod.release + "-replicas", nodes, pod.name + "." + nodes});
   std::string present = read_own(kApiPairFile);
   if (certificate_fits(present, names, authority)) return present;
-  const std::string key = must(setup::make_key());
-  return must(setup::sign(must(setup::make_request(key)), {pod.name, names}, authority)) + key;
+  const std::string key = must(node_files::make_key());
+  return must(node_files::sign(must(node_files::make_request(key)), {pod.name, names}, authority)) + key;
 }
 
 std::string pair_of_user(const Secret& secret) {
@@ -55,7 +55,7 @@ std::string pair_of_user(const Secret& secret) {
 
 bool follow_certificates(Pod& pod) {
   const Values values = pod.values();
-  const setup::Authority authority = cluster_authority(pod);
+  const node_files::Authority authority = cluster_authority(pod);
   const std::string own = own_pair(pod, values, authority);
   const std::string of_server =
       values.certificate_secret.empty() ? own : pair_of_user(pod.api.secret(values.certificate_secret));
@@ -66,14 +66,14 @@ bool follow_certificates(Pod& pod) {
 }
 
 void sign_for_poolers(Pod& pod) {
-  const setup::Authority authority = cluster_authority(pod);
+  const node_files::Authority authority = cluster_authority(pod);
   const std::string service = pod.release + "-pooler";
   const Words names = names_for_certificate(pod, pod.values(), {service});
   pod.api.fill(service, [&](const Secret& present) {
     if (certificate_fits(present["tls.crt"], names, authority)) return Texts();
-    const std::string key = must(setup::make_key());
-    const setup::Subject subject{.name = service, .hosts = names, .is_only_server = true};
-    return Texts{{"tls.crt", must(setup::sign(must(setup::make_request(key)), subject, authority))},
+    const std::string key = must(node_files::make_key());
+    const node_files::Subject subject{.name = service, .hosts = names, .is_only_server = true};
+    return Texts{{"tls.crt", must(node_files::sign(must(node_files::make_request(key)), subject, authority))},
                  {"tls.key", key},
                  {"ca.crt", authority.certificate}};
   });

@@ -2,7 +2,6 @@
 
 #include <iostream>
 
-#include "ctl/nodes/first_repository.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/placeholders.hpp"
@@ -10,6 +9,7 @@
 #include "operations/model/backup_steps.hpp"
 #include "pod/backups.hpp"
 #include "pod/membership.hpp"
+#include "setup/nodes/first_repository.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::pod {
@@ -17,12 +17,16 @@ namespace {
 
 constexpr const char *kRestored = "restored", *kHadBackups = "had-backups", *kRestoredFile = "restored.json";
 
+void print_progress(const std::string& line) {
+  std::cerr << line << '\n';
+}
+
 // That of the values, or one that the user has mounted pgBackRest's file for.
-std::optional<setup::BackupConfiguration> own_repository(Pod& pod) {
+std::optional<node_files::BackupConfiguration> own_repository(Pod& pod) {
   if (const Repository named = pod.values().backup; !named.repository.empty()) return configuration_of(pod, named);
-  const auto file = setup::read_backup_file(pod.environment);
+  const auto file = node_files::read_backup_file(pod.environment);
   if (!file || !file->has_stanza) return std::nullopt;
-  return setup::BackupConfiguration{pod.release, file->options, {}};
+  return node_files::BackupConfiguration{pod.release, file->options, {}};
 }
 
 std::string command_to_forget(const Pod& pod, const char* note) {
@@ -34,7 +38,7 @@ std::string objection_of_repository(Pod& pod) {
   const std::string failure = failure_of([&] {
     const auto repository = own_repository(pod);
     is_known = repository.has_value();
-    has_backups = repository && ctl::FirstRepository(pod.environment, std::cerr, *repository).has_backups();
+    has_backups = repository && setup::FirstRepository(pod.environment, print_progress, *repository).has_backups();
   });
   if (!failure.empty()) return "no cluster is founded before it is known whether the repository has one: " + failure;
   if (!is_known && !pod.noted(kHadBackups).empty())
@@ -77,10 +81,10 @@ json::object recover(Pod& pod, const json::object& node, const model::Settings& 
       {"superuser", login(own.superuser)},
       {"replication", login(own.replication)},
       {"rewind", login(own.rewind.value_or(own.superuser))}};
-  setup::Place place;
+  node_files::Place place;
   place.data_dir = own.data_dir;
   must(system::make_private_directory(own.data_dir));
-  ctl::FirstRepository repository(pod.environment, std::cerr, configuration_of(pod, source));
+  setup::FirstRepository repository(pod.environment, print_progress, configuration_of(pod, source));
   repository.choose_system(target_of(source), !source.takes_over, place);
   // The note in the Secret is lost with the namespace, and values that were left as they are would go back in time
   // again.
@@ -89,7 +93,7 @@ json::object recover(Pod& pod, const json::object& node, const model::Settings& 
         "the cluster in this repository was itself restored to that time, and has served since. Take restoreFrom.time "
         "out for its newest data, or write it in another way to go back there");
   repository.plan(place);
-  ctl::begin_from_backup(configuration, place, source.stanza, !source.takes_over);
+  setup::begin_from_backup(configuration, place, source.stanza, !source.takes_over);
   repository.recover(place, configuration, false);
   json::object& dynamic = configuration.at("bootstrap").at("dcs").as_object();
   trust_own_socket(dynamic.at("postgresql").as_object(), own.superuser.username);
@@ -99,7 +103,7 @@ json::object recover(Pod& pod, const json::object& node, const model::Settings& 
 
 bool has_recovered(Pod& pod, const model::Settings& settings) {
   return model::text_at(model::read_json(read_own(kRestoredFile)), "of") == pending_restore(pod) &&
-         fs::exists(fs::path(settings.postgresql.data_dir) / setup::kRecoveredData);
+         fs::exists(fs::path(settings.postgresql.data_dir) / node_files::kRecoveredData);
 }
 
 }  // namespace

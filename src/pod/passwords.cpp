@@ -5,12 +5,12 @@
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/placeholders.hpp"
+#include "node_files/node_file.hpp"
+#include "node_files/passwords.hpp"
 #include "operations/steps/session.hpp"
 #include "pod/node_file.hpp"
 #include "postgres/logins/users.hpp"
 #include "settings/yaml.hpp"
-#include "setup/node_file.hpp"
-#include "setup/passwords.hpp"
 
 namespace matriarch::pod {
 namespace {
@@ -29,8 +29,9 @@ Secret wanted_passwords(Pod& pod, const Passwords& own) {
       std::string& value = wanted[key] = given[key].empty() ? present[key] : given[key];
       if (key == kSuperuserPassword || key == kReplicationPassword) value = without_line_end(value);
       if (value.empty() && own.contains(key)) value = own.at(key);
-      if (value.empty()) value = key == kApiUser ? "operator" : must(setup::make_password());
-      if (own.contains(key) && own.at(key) != value && (model::is_placeholder(value) || !setup::is_fit_password(value)))
+      if (value.empty()) value = key == kApiUser ? "operator" : must(node_files::make_password());
+      if (own.contains(key) && own.at(key) != value &&
+          (model::is_placeholder(value) || !node_files::is_fit_password(value)))
         throw Failure(fmt::format(
             "the new {} is not taken: a password is 1 to 99 printable ASCII characters, and no placeholder", key));
     }
@@ -56,7 +57,7 @@ int phase_of_others(Pod& pod, const Secret& secret) {
 bool has_password(operations::Session& session, const model::Credentials& role) {
   const Words found = session.ask_column("SELECT rolpassword FROM pg_catalog.pg_authid WHERE rolname = " +
                                          operations::sql_literal(role.username));
-  return !found.empty() && setup::verifies(found.front(), role.username, role.password);
+  return !found.empty() && node_files::verifies(found.front(), role.username, role.password);
 }
 
 bool has_passwords(operations::Session& session, const model::PostgresSettings& own) {

@@ -1,9 +1,9 @@
 #include "pod/poolers.hpp"
 
 #include "model/routers.hpp"
+#include "node_files/node_file.hpp"
 #include "pod/certificates.hpp"
 #include "settings/yaml.hpp"
-#include "setup/node_file.hpp"
 
 namespace matriarch::pod {
 namespace {
@@ -24,7 +24,7 @@ std::string console_password(Pod& pod) {
   return pod.api.fill(pod.release + "-pooler", [](const Secret& present) {
     if (!present[kConsolePassword].empty()) return Texts();
     const std::string own = own_settings().pgbouncer.password;
-    return Texts{{kConsolePassword, own.empty() ? must(setup::make_password()) : own}};
+    return Texts{{kConsolePassword, own.empty() ? must(node_files::make_password()) : own}};
   })[kConsolePassword];
 }
 

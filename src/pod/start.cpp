@@ -62,7 +62,7 @@ void plan_first_configuration(const Values& values, json::object& node) {
   json::object& dynamic = node.at("bootstrap").at("dcs").as_object();
   const bool is_clone = model::find_by_path(dynamic, "matriarch.backup.drill_of") != nullptr;
   if (!values.backup.repository.empty() && !is_clone)
-    dynamic["postgresql"] = setup::with_backups(dynamic, values.backup.stanza).at("postgresql");
+    dynamic["postgresql"] = node_files::with_backups(dynamic, values.backup.stanza).at("postgresql");
   dynamic = with_values(dynamic, wanted_configuration(values, node));
 }
 

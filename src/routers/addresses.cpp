@@ -7,8 +7,8 @@
 
 namespace matriarch::routers {
 
-Addresses::Addresses(const World& world, model::Milliseconds period, const ByName& known)
-    : world_(world), period_(period), resolver_(world.io) {
+Addresses::Addresses(Client& client, model::Milliseconds period, const ByName& known)
+    : client_(client), period_(period), resolver_(client.io()) {
   for (const auto& [host, address] : known)
     names_[host] = std::make_shared<Name>(Name{.chosen = address, .was_answered = true});
 }
@@ -33,7 +33,7 @@ void Addresses::look_up(const std::set<std::string>& hosts) {
       name->due = std::chrono::steady_clock::now() + period;
     });
   }
-  auto wait = world_.waiting(std::chrono::seconds(2), model::Milliseconds(5));
+  auto wait = client_.waiting(std::chrono::seconds(2), model::Milliseconds(5));
   while (wait.again() && std::ranges::any_of(awaited, &Name::is_asked)) {
   }
 }

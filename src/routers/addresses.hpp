@@ -8,7 +8,7 @@
 #include <set>
 
 #include "routers/members.hpp"
-#include "routers/world.hpp"
+#include "routers/vocabulary.hpp"
 
 namespace matriarch::routers {
 
@@ -17,7 +17,7 @@ class Addresses {
  public:
   using ByName = std::map<std::string, std::string>;
   // `period`: a name is looked up again after that time.
-  Addresses(const World& world, model::Milliseconds period, const ByName& known = {});
+  Addresses(Client& client, model::Milliseconds period, const ByName& known = {});
 
   // One for each of the members' names.
   ByName of(const RoutedCluster& cluster);
@@ -33,7 +33,7 @@ class Addresses {
   };
   void look_up(const std::set<std::string>& hosts);
 
-  const World& world_;
+  Client& client_;
   model::Milliseconds period_;
   boost::asio::ip::tcp::resolver resolver_;
   std::map<std::string, std::shared_ptr<Name>> names_;

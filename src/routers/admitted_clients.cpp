@@ -19,10 +19,10 @@ std::vector<model::Network> networks_in(const auto& texts) {
 
 }  // namespace
 
-AdmittedClients::AdmittedClients(const World& world, const std::string& memory, std::vector<model::Network> named,
+AdmittedClients::AdmittedClients(Client& client, const std::string& memory, std::vector<model::Network> named,
                                  bool only_own_host)
     : memory_(memory, 0600),
-      addresses_(world, std::chrono::seconds(10)),
+      addresses_(client, std::chrono::seconds(10)),
       named_(std::move(named)),
       only_own_host_(only_own_host),
       lines_(model::field_at<model::HbaLines>(model::read_json_object(memory_.text()), "lines")) {}

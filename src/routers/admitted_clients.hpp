@@ -10,7 +10,7 @@ namespace matriarch::routers {
 class AdmittedClients {
  public:
   // `memory`: a file that keeps the lines for the next start. `named`: networks that an operator admits.
-  AdmittedClients(const World& world, const std::string& memory, std::vector<model::Network> named, bool only_own_host);
+  AdmittedClients(Client& client, const std::string& memory, std::vector<model::Network> named, bool only_own_host);
 
   // As long as no lines are known, only this host and the named networks get in.
   bool knows_lines() const { return !memory_.text().empty() || !lines_.empty(); }

@@ -17,20 +17,15 @@ constexpr std::chrono::milliseconds kLimitOfSilentPrimary{20};
 constexpr auto kSuccessorIsDue = 2s;  // after the time of a take-over
 constexpr int kMissesOfSilence = 2;
 
-bool says_yes(const Answer& answer) {
+bool says_yes(const CallResult& answer) {
   return answer && answer->status == 200;
-}
-
-std::optional<boost::json::object> object_if_ok(const Answer& answer) {
-  const auto document = says_yes(answer) ? model::read_json(answer->body) : std::nullopt;
-  return document && document->is_object() ? std::optional(document->get_object()) : std::nullopt;
 }
 
 }  // namespace
 
-ClusterMonitor::ClusterMonitor(const World& world, RoutedCluster known, model::Milliseconds forget_after,
+ClusterMonitor::ClusterMonitor(Client& client, RoutedCluster known, model::Milliseconds forget_after,
                                std::string router, std::string authority)
-    : world_(world),
+    : client_(client),
       known_(std::move(known)),
       forget_after_(forget_after),
       router_(std::move(router)),
@@ -44,8 +39,8 @@ bool ClusterMonitor::successor_is_due() const {
          std::chrono::steady_clock::now() < *missed_since_ + known_.takeover_after.value_or(0s) + kSuccessorIsDue;
 }
 
-std::vector<Answer> ClusterMonitor::ask_everybody(const std::string& endpoint) {
-  std::vector<Question> calls;
+std::vector<CallResult> ClusterMonitor::ask_everybody(const std::string& endpoint) {
+  std::vector<Call> calls;
   calls.reserve(known_.members.size());
   for (const auto& member : known_.members) {
     const bool is_given_up = member.postgres == primary_ && successor_is_due();
@@ -54,7 +49,7 @@ std::vector<Answer> ClusterMonitor::ask_everybody(const std::string& endpoint) {
                      .timeout = is_given_up ? kLimitOfSilentPrimary : kAnswerLimit,
                      .authority = authority_});
   }
-  auto answers = world_.ask_members(calls);
+  auto answers = client_.call_all(std::move(calls));
   auto before = std::exchange(misses_, {});
   for (std::size_t i = 0; i < answers.size(); ++i) {
     const auto failure = answers[i] ? net::NetFailure::kClosed : answers[i].error().failure;
@@ -73,8 +68,8 @@ std::vector<model::HostPort> ClusterMonitor::silent_servers() const {
   return servers;
 }
 
-Answer ClusterMonitor::ask(const RoutedMember& member, const std::string& endpoint, model::Milliseconds limit) {
-  return world_.ask_members({{member.api_url(), endpoint, limit, authority_}}).at(0);
+CallResult ClusterMonitor::ask(const RoutedMember& member, const std::string& endpoint, model::Milliseconds limit) {
+  return client_.call({.api_url = member.api_url(), .endpoint = endpoint, .timeout = limit, .authority = authority_});
 }
 
 // That document costs the primary a look at its server, so it is not asked for while the stamps agree.
@@ -142,7 +137,7 @@ std::optional<PgbouncerTargets> ClusterMonitor::targets(const std::optional<std:
   if (primary_stays() && !lag) return PgbouncerTargets{primary_.value_or(model::HostPort()), {}};
   const auto writing = ask_everybody("primary");
   if (std::ranges::count_if(writing, says_yes) != 1) return std::nullopt;
-  const auto reading = lag ? ask_everybody("replica?lag=" + *lag) : std::vector<Answer>();
+  const auto reading = lag ? ask_everybody("replica?lag=" + *lag) : std::vector<CallResult>();
   PgbouncerTargets found;
   for (std::size_t i = 0; i < known_.members.size(); ++i) {
     if (says_yes(writing[i])) found.primary = known_.members[i].postgres;

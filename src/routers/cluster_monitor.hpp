@@ -7,7 +7,7 @@
 
 #include "model/import_route.hpp"
 #include "routers/files.hpp"
-#include "routers/world.hpp"
+#include "routers/vocabulary.hpp"
 
 namespace matriarch::routers {
 
@@ -16,7 +16,7 @@ class ClusterMonitor {
   // `forget_after`: a member that the cluster no longer has stays that long. Health checks keep clients away from it,
   // and a host that is started anew is no reason to change a file. `router`: the members are told that it is followed.
   // `authority`: the file with that of their certificates, if they are of another cluster than the world's.
-  ClusterMonitor(const World& world, RoutedCluster known, model::Milliseconds forget_after, std::string router = {},
+  ClusterMonitor(Client& client, RoutedCluster known, model::Milliseconds forget_after, std::string router = {},
                  std::string authority = {});
 
   const RoutedCluster& cluster() const { return known_; }
@@ -47,13 +47,13 @@ class ClusterMonitor {
   static constexpr model::Milliseconds kAnswerLimit{400};
 
   // Each member's answers, in the order of the members.
-  std::vector<Answer> ask_everybody(const std::string& endpoint);
-  Answer ask(const RoutedMember& member, const std::string& endpoint, model::Milliseconds limit = kAnswerLimit);
+  std::vector<CallResult> ask_everybody(const std::string& endpoint);
+  CallResult ask(const RoutedMember& member, const std::string& endpoint, model::Milliseconds limit = kAnswerLimit);
   bool primary_stays();
   void update_members(const RoutedCluster& found);
 
   using Moment = std::chrono::steady_clock::time_point;
-  const World& world_;
+  Client& client_;
   RoutedCluster known_;
   model::Milliseconds forget_after_;
   std::string router_, authority_;

@@ -11,10 +11,10 @@ namespace matriarch::routers {
 
 using namespace std::chrono_literals;
 
-FollowedPooler::FollowedPooler(const World& world, const Following& what, Applied& applied)
-    : what_(what), console_(world, what.console.value_or(""), what.port), own_(own_logins_in(what.own_users)) {
+FollowedPooler::FollowedPooler(Client& client, const Following& what, Applied& applied)
+    : what_(what), console_(client, what.console.value_or(""), what.port), own_(own_logins_in(what.own_users)) {
   if (what.users) {
-    watch_.emplace(world, session_for_users(world, what.console.value_or(""), what.port, own_.role));
+    watch_.emplace(client, session_for_users(client, what.console.value_or(""), what.port, own_.role));
     memory_file_.emplace(*what.users + ".json", 0600);
     memory_ = model::decode<PoolerMemory>(model::read_json_object(memory_file_->text()));
     applied.roles = memory_.roles;

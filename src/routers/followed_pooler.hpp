@@ -25,7 +25,7 @@ BOOST_DESCRIBE_STRUCT(PoolerMemory, (),
 class FollowedPooler {
  public:
   // REQUIRES: what.console.
-  FollowedPooler(const World& world, const Following& what, Applied& applied);
+  FollowedPooler(Client& client, const Following& what, Applied& applied);
 
   bool runs() const { return console_.runs(); }
   // Notes what PgBouncer and the server have told since the last time.

@@ -1,7 +1,6 @@
 #include "routers/follower.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ostream.h>
 
 #include "host/addresses.hpp"
 #include "model/host_port.hpp"
@@ -26,11 +25,11 @@ Moment steady_now() {
 
 class Follower {
  public:
-  Follower(const World& world, const Following& what, ClusterMonitor& monitor)
-      : world_(world), what_(what), monitor_(monitor), open_side_(world, monitor, what.output) {
+  Follower(Client& client, const Following& what, ClusterMonitor& monitor)
+      : client_(client), what_(what), monitor_(monitor), open_side_(client, monitor, what.output) {
     if (what.remember) memory_.emplace(*what.remember);
-    if (what.console) pooler_.emplace(world, what, applied_);
-    if (what.hba) clients_.emplace(world, *what.hba + ".json", what.clients, what.is_only_for_its_host);
+    if (what.console) pooler_.emplace(client, what, applied_);
+    if (what.hba) clients_.emplace(client, *what.hba + ".json", what.clients, what.is_only_for_its_host);
     wanted_.config_names_primary = what.router == RouterKind::kPgbouncer;
     applied_.written.config = text_of_file(what.output);
     // A site's own command may cost more than a reload.
@@ -46,7 +45,6 @@ class Follower {
     if (what_.router == RouterKind::kDirect) {
       for (const model::HostPort& server : monitor_.silent_servers()) note("attempts", end_attempts_at(server));
     }
-    world_.out.flush();
   }
 
   bool successor_is_due() { return open_side_.monitor().successor_is_due(); }
@@ -55,7 +53,7 @@ class Follower {
   // Says each trouble once. Returns whether there is none.
   bool note(const std::string& subject, const model::Result<void>& result) {
     const std::string wrong = result ? "" : result.error();
-    if (std::exchange(troubles_[subject], wrong) != wrong && !result) fmt::print(world_.err, "Error: {}\n", wrong);
+    if (std::exchange(troubles_[subject], wrong) != wrong && !result) client_.caution("Error: {}", wrong);
     return result.has_value();
   }
 
@@ -133,7 +131,7 @@ class Follower {
 
   model::Result<void> write(const std::string& path, const std::optional<std::string>& text, mode_t mode) {
     auto written = replace_file(path, text.value_or(""), mode);
-    if (written) fmt::print(world_.out, "{} is written\n", path);
+    if (written) client_.tell("{} is written", path);
     return written;
   }
 
@@ -148,8 +146,7 @@ class Follower {
       const auto had_some = end_connections_to(former);
       if (!had_some) return std::unexpected(had_some.error());
       if (*had_some)
-        fmt::print(world_.out, "ending this host's connections to the former primary, {}\n",
-                   model::host_and_port(former));
+        client_.tell("ending this host's connections to the former primary, {}", model::host_and_port(former));
     }
     return {};
   }
@@ -195,7 +192,7 @@ class Follower {
     return servers;
   }
 
-  const World& world_;
+  Client& client_;
   const Following& what_;
   ClusterMonitor& monitor_;
   OpenSide open_side_;
@@ -212,11 +209,11 @@ class Follower {
 
 }  // namespace
 
-void follow(const World& world, const Following& what, ClusterMonitor& monitor) {
-  Follower follower(world, what, monitor);
+void follow(Client& client, const Following& what, ClusterMonitor& monitor) {
+  Follower follower(client, what, monitor);
   while (true) {
     follower.look_once();
-    world.sleep(follower.successor_is_due() ? kWhileSuccessorIsDue : kBetweenLooks);
+    client.sleep_for(follower.successor_is_due() ? kWhileSuccessorIsDue : kBetweenLooks);
   }
 }
 

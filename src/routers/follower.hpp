@@ -6,6 +6,6 @@
 namespace matriarch::routers {
 
 // Until somebody ends it. What is wrong is said once; the last good file stays.
-[[noreturn]] void follow(const World& world, const Following& what, ClusterMonitor& monitor);
+[[noreturn]] void follow(Client& client, const Following& what, ClusterMonitor& monitor);
 
 }  // namespace matriarch::routers

@@ -4,8 +4,8 @@
 
 namespace matriarch::routers {
 
-OpenSide::OpenSide(const World& world, ClusterMonitor& own, const std::string& path)
-    : world_(world),
+OpenSide::OpenSide(Client& client, ClusterMonitor& own, const std::string& path)
+    : client_(client),
       own_(own),
       authority_path_(path + ".import.crt"),
       memory_(path + ".import"),
@@ -23,7 +23,7 @@ model::Result<void> OpenSide::take(const model::ImportRoute& route) {
     other_.reset();
     const auto known = read_members(model::write_json(model::encode(other)), "matriarch.import");
     if (known && !known->members.empty())
-      other_.emplace(world_, *known, own_.forget_after(), "", other.authority.empty() ? "" : authority_path_);
+      other_.emplace(client_, *known, own_.forget_after(), "", other.authority.empty() ? "" : authority_path_);
   }
   route_ = route;
   return {};

@@ -9,7 +9,7 @@ namespace matriarch::routers {
 class OpenSide {
  public:
   // What it learns is kept in two files that begin with `path`, so that it outlasts the router's own cluster.
-  OpenSide(const World& world, ClusterMonitor& own, const std::string& path);
+  OpenSide(Client& client, ClusterMonitor& own, const std::string& path);
 
   // Call it before each use of monitor(). `users` is for ClusterMonitor::refresh().
   model::Result<void> refresh(const std::string& users);
@@ -18,7 +18,7 @@ class OpenSide {
  private:
   model::Result<void> take(const model::ImportRoute& route);
 
-  const World& world_;
+  Client& client_;
   ClusterMonitor& own_;
   std::string authority_path_;
   KeptFile memory_, authority_;

@@ -1,7 +1,6 @@
 #include "routers/pooler_console.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ostream.h>
 
 #include <algorithm>
 
@@ -53,21 +52,21 @@ std::string wait_limit_for(const PoolerState& state, bool is_held) {
   return std::string(waits_in_vain && !is_held ? kShortWait : kLongWait);
 }
 
-PoolerConsole::PoolerConsole(const World& world, const std::string& socket_directory, std::uint16_t port)
-    : world_(world),
+PoolerConsole::PoolerConsole(Client& client, const std::string& socket_directory, std::uint16_t port)
+    : client_(client),
       socket_(fmt::format("{}/.s.PGSQL.{}", socket_directory, port)),
       port_(port),
-      session_(world.open_session({{"host", socket_directory},
-                                   {"port", std::to_string(port)},
-                                   {"user", "pgbouncer"},
-                                   {"dbname", "pgbouncer"}})) {}
+      session_(client.open_session({{"host", socket_directory},
+                                    {"port", std::to_string(port)},
+                                    {"user", "pgbouncer"},
+                                    {"dbname", "pgbouncer"}})) {}
 
 bool PoolerConsole::runs() const {
   return system::exists(socket_);
 }
 
 model::Result<model::ConsoleTable> PoolerConsole::ask(const std::string& command) {
-  auto answer = net::result_of(world_.io, session_->ask(command, std::chrono::seconds(5)));
+  auto answer = net::result_of(client_.io(), session_->ask(command, std::chrono::seconds(5)));
   if (!answer) return std::unexpected(fmt::format("{} in PgBouncer's console: {}", command, answer.error()));
   return std::move(*answer);
 }
@@ -93,7 +92,7 @@ bool PoolerConsole::is_paused(const PoolerState& state) {
 
 model::Result<void> PoolerConsole::await_logins() {
   const auto logs_in = [](const model::ConsoleRow& pool) { return number_of(pool, "sv_login") > 0; };
-  for (auto wait = world_.waiting(std::chrono::milliseconds(500), std::chrono::milliseconds(2)); wait.again();) {
+  for (auto wait = client_.waiting(std::chrono::milliseconds(500), std::chrono::milliseconds(2)); wait.again();) {
     const auto pools = ask("SHOW POOLS");
     if (!pools) return std::unexpected(pools.error());
     if (std::ranges::none_of(*pools, logs_in)) break;
@@ -135,7 +134,7 @@ model::Result<void> PoolerConsole::free_clients_at(const std::vector<model::Host
            std::ranges::contains(readers, cell_of(row, "database")) || std::ranges::none_of(servers, may_be_it);
   });
   if (stuck->empty()) return {};
-  fmt::print(world_.out, "ending {} clients that are at the former primary\n", stuck->size());
+  client_.tell("ending {} clients that are at the former primary", stuck->size());
   std::set<std::string> links, databases;
   std::vector<model::HostPort> addresses;
   for (const model::ConsoleRow& server : *stuck) {
@@ -169,8 +168,7 @@ model::Result<void> PoolerConsole::end_clients_of(const std::set<std::string>& u
     return !users.contains(cell_of(client, "user")) || cell_of(client, "database") == "pgbouncer" ||
            (has_sessions && !cell_of(client, "link").empty());
   });
-  if (!clients->empty())
-    fmt::print(world_.out, "ending {} clients of roles that may log in no more\n", clients->size());
+  if (!clients->empty()) client_.tell("ending {} clients of roles that may log in no more", clients->size());
   return end_clients(*clients);
 }
 

@@ -6,7 +6,7 @@
 
 #include "model/pooler_tables.hpp"
 #include "model/settings.hpp"
-#include "routers/world.hpp"
+#include "routers/vocabulary.hpp"
 
 namespace matriarch::routers {
 
@@ -24,7 +24,7 @@ std::string wait_limit_for(const PoolerState& state, bool is_held);
 // Over its Unix socket, PgBouncer lets its own user in without a password.
 class PoolerConsole {
  public:
-  PoolerConsole(const World& world, const std::string& socket_directory, std::uint16_t port);
+  PoolerConsole(Client& client, const std::string& socket_directory, std::uint16_t port);
 
   bool runs() const;
   model::Result<model::ConsoleTable> ask(const std::string& command);
@@ -45,7 +45,7 @@ class PoolerConsole {
  private:
   model::Result<void> end_clients(const model::ConsoleTable& clients);
 
-  const World& world_;
+  Client& client_;
   std::string socket_;
   std::uint16_t port_;
   std::unique_ptr<ports::SqlSession> session_;

@@ -133,25 +133,24 @@ std::string database_lines_in(const std::string& users_file) {
   return end == std::string::npos ? "" : users_file.substr(0, end);
 }
 
-std::unique_ptr<ports::SqlSession> session_for_users(const World& world, const std::string& socket_directory,
+std::unique_ptr<ports::SqlSession> session_for_users(Client& client, const std::string& socket_directory,
                                                      std::uint16_t port, const PoolerLogin& role) {
-  return world.open_session({{"host", socket_directory},
-                             {"port", std::to_string(port)},
-                             {"user", role.name},
-                             {"password", role.password},
-                             {"dbname", model::kPoolers}});
+  return client.open_session({{"host", socket_directory},
+                              {"port", std::to_string(port)},
+                              {"user", role.name},
+                              {"password", role.password},
+                              {"dbname", model::kPoolers}});
 }
 
-model::Result<ServerUsers> read_users_once(const World& world, ports::SqlSession& session) {
+model::Result<ServerUsers> read_users_once(Client& client, ports::SqlSession& session) {
   UsersWatch::State state;
-  net::result_of(world.io, ask_for_users(session, state, 5s));
+  net::result_of(client.io(), ask_for_users(session, state, 5s));
   if (!state.known) return std::unexpected(state.failure);
   return std::move(*state.known);
 }
 
-UsersWatch::UsersWatch(const World& world, std::unique_ptr<ports::SqlSession> session)
-    : state_(std::make_shared<State>()) {
-  boost::asio::co_spawn(world.io, keep_asking(std::move(session), state_), boost::asio::detached);
+UsersWatch::UsersWatch(Client& client, std::unique_ptr<ports::SqlSession> session) : state_(std::make_shared<State>()) {
+  boost::asio::co_spawn(client.io(), keep_asking(std::move(session), state_), boost::asio::detached);
 }
 
 const std::optional<ServerUsers>& UsersWatch::known() const {

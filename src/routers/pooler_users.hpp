@@ -9,7 +9,7 @@
 #include "model/hba_rules.hpp"
 #include "model/names.hpp"
 #include "routers/plan.hpp"
-#include "routers/world.hpp"
+#include "routers/vocabulary.hpp"
 
 namespace matriarch::routers {
 
@@ -41,14 +41,14 @@ std::string users_file(const std::string& database_lines, const OwnLogins& own);
 std::string database_lines_in(const std::string& users_file);
 
 // Asks through PgBouncer, as its own role. That login also shows `status` that it works.
-std::unique_ptr<ports::SqlSession> session_for_users(const World& world, const std::string& socket_directory,
+std::unique_ptr<ports::SqlSession> session_for_users(Client& client, const std::string& socket_directory,
                                                      std::uint16_t port, const PoolerLogin& role);
-model::Result<ServerUsers> read_users_once(const World& world, ports::SqlSession& session);
+model::Result<ServerUsers> read_users_once(Client& client, ports::SqlSession& session);
 
 // Asks again and again, whenever the world's `io` runs.
 class UsersWatch {
  public:
-  UsersWatch(const World& world, std::unique_ptr<ports::SqlSession> session);
+  UsersWatch(Client& client, std::unique_ptr<ports::SqlSession> session);
 
   // The last answer.
   const std::optional<ServerUsers>& known() const;

@@ -1,6 +1,6 @@
 // edit-config --set and its diff: any text changes a document or says why not and leaves it alone; every document can be shown,
 // and what is shown is the document.
-#include "ctl/configuring/config_change.hpp"
+#include "client/configuring/config_change.hpp"
 #include "ctl/showing/unified_diff.hpp"
 #include "fuzz/doubles.hpp"
 #include "fuzz/fuzz.hpp"
@@ -11,17 +11,17 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using fuzz::expect;
   const boost::json::object before{{"ttl", 30}, {"postgresql", {{"parameters", {{"x", 1}}}}}};
   boost::json::object after = before;
-  const auto changed = ctl::set_value(after, fuzz::text_of(data, size));
+  const auto changed = client::set_value(after, fuzz::text_of(data, size));
   if (!changed) {
     expect(!changed.error().empty() && after == before);
     return 0;
   }
-  const std::string old_text = ctl::config_text(before), new_text = ctl::config_text(after);
+  const std::string old_text = client::config_text(before), new_text = client::config_text(after);
   expect(ctl::unified_diff(old_text, new_text).empty() == (old_text == new_text));
   (void)ctl::coloured(ctl::unified_diff(old_text, new_text));
   if (!settings::can_be_stored(after)) return 0;
   if (fuzz::has_double(after, [](double number) { return number != number; })) return 0;  // equal to nothing, not to itself either
-  expect(ctl::parse_mapping(new_text, "shown") == after);
-  expect(ctl::in_old_order(after, before) == after);
+  expect(client::parse_mapping(new_text, "shown") == after);
+  expect(client::in_old_order(after, before) == after);
   return 0;
 }

@@ -19,10 +19,11 @@ target_compile_definitions(test_settings PRIVATE MATRIARCH_PROJECT_DIR="${PROJEC
 matriarch_unit_test(checks    LIBRARIES matriarch_modules)
 target_compile_definitions(test_checks PRIVATE MATRIARCH_PROJECT_DIR="${PROJECT_SOURCE_DIR}")
 matriarch_unit_test(ctl       LIBRARIES matriarch_modules)
-target_sources(test_ctl PRIVATE net/certificates.cpp)
+matriarch_unit_test(client    LIBRARIES matriarch_modules)
+target_sources(test_client PRIVATE net/certificates.cpp)
 matriarch_unit_test(routers   LIBRARIES matriarch_modules)
-matriarch_unit_test(setup     LIBRARIES matriarch_modules)
-target_sources(test_setup PRIVATE host/debian_cluster_test.cpp host/disks_test.cpp host/node_card_test.cpp host/patroni_unit_test.cpp)  # one program less to build
+matriarch_unit_test(node_files LIBRARIES matriarch_modules)
+target_sources(test_node_files PRIVATE host/debian_cluster_test.cpp host/disks_test.cpp host/node_card_test.cpp host/patroni_unit_test.cpp)  # one program less to build
 matriarch_unit_test(pod       LIBRARIES matriarch_modules rapidcheck)
 matriarch_unit_test(tools     LIBRARIES matriarch_modules)
 matriarch_unit_test(operations LIBRARIES matriarch_modules)

@@ -1,15 +1,15 @@
 // backup: setup, now, list, verify, expire, and what the schedule runs.
 #include "checks/backups.hpp"
 #include "checks/words.hpp"
-#include "ctl/nodes/new_node.hpp"
-#include "ctl/operations/console.hpp"
+#include "ctl/console.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/table.hpp"
 #include "host/addresses.hpp"
 #include "model/json_fields.hpp"
 #include "model/quantity.hpp"
+#include "node_files/backup_repository.hpp"
 #include "operations/tables/repository.hpp"
-#include "setup/backup_repository.hpp"
+#include "setup/nodes/new_node.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -76,8 +76,8 @@ int run_backup_setup(Context& context, Words words) {
       .flag("--force", force, "Do not ask before the rolling restart")
       .parse(std::move(words));
   if (!repository && !more.empty()) arguments.fail("--option needs --repo");
-  const auto place = repository ? std::optional(setup::Repository{*repository, more}) : std::nullopt;
-  if (place) must(setup::repository_options(*place, context.environment()));
+  const auto place = repository ? std::optional(node_files::Repository{*repository, more}) : std::nullopt;
+  if (place) must(node_files::repository_options(*place, context.environment()));
   const std::string cluster = context.cluster_name(std::nullopt);
   if (!stanza) stanza = backup_settings(context).stanza;
   if (stanza->empty()) stanza = cluster;

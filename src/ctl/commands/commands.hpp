@@ -91,13 +91,6 @@ int run_operation(Context& context, Words words);
 int run_generate(Context& context, Words words);
 int run_route(Context& context, Words words);
 
-class NewNode;
-// Prints the commands for the other hosts, and returns them. REQUIRES: the node leads.
-boost::json::array invite_others(Context& context, NewNode& node);
-
-// This node's, with these names too. By default its key stays, for other programs may have a copy of either file.
-void renew_certificates(Context& context, const Words& added, bool makes_new_key = false);
-
 std::span<const Command> all_commands();
 // The row that `words` begin with; that of a family, if none of its own follows. Null: there is none.
 const Command* find_row(const Words& words);

@@ -4,11 +4,11 @@
 
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/configuring/config_change.hpp"
-#include "ctl/configuring/config_write.hpp"
-#include "ctl/configuring/editor.hpp"
+#include "client/configuring/config_change.hpp"
+#include "client/configuring/config_write.hpp"
+#include "ctl/asking/editor.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/configuring/hba_trial.hpp"
+#include "client/configuring/hba_trial.hpp"
 #include "ctl/asking/input.hpp"
 #include "ctl/tally.hpp"
 #include "ctl/showing/unified_diff.hpp"
@@ -30,13 +30,13 @@ struct EditOptions {
 };
 
 json::object read_mapping(Context& context, const std::string& path) {
-  auto mapping = parse_mapping(read_input(path, context.streams().in, kLongestConfiguration), path);
+  auto mapping = client::parse_mapping(read_input(path, context.streams().in, kLongestConfiguration), path);
   if (!mapping) throw Failure{mapping.error()};
   return std::move(*mapping);
 }
 
 void assign(json::object& document, const std::string& assignment) {
-  if (auto set = set_value(document, assignment); !set) throw Failure{set.error()};
+  if (auto set = client::set_value(document, assignment); !set) throw Failure{set.error()};
 }
 
 json::object changed_by_options(Context& context, const json::object& stored, const EditOptions& options) {
@@ -62,9 +62,9 @@ json::object changed_by_editor(Context& context, const model::Cluster& cluster, 
   edited = before;
   while (true) {
     edited = edit(edited, cluster_name, context.environment());
-    auto mapping = parse_mapping(edited, "the edited configuration");
+    auto mapping = client::parse_mapping(edited, "the edited configuration");
     if (mapping) mapping = model::with_real_values(std::move(*mapping), cluster.configuration());
-    const std::string wrong = mapping ? reasons_against(context, cluster, *mapping) : mapping.error();
+    const std::string wrong = mapping ? client::reasons_against(context, cluster, *mapping) : mapping.error();
     if (wrong.empty()) return std::move(*mapping);
     fmt::print(context.streams().err, "Error: {}\n", wrong);
     if (!context.prompt().confirm("Edit it again?")) throw Failure{"Config modification aborted"};
@@ -81,11 +81,11 @@ int edit_config(Context& context, Tally& tally, const std::string& cluster_name,
   // A first node that has not led yet writes its bootstrap.dcs only where there is no configuration.
   const bool is_first = !cluster->config && !context.asks_member();
   const json::object stored = is_first ? model::object_at(model::object_at(context.local_configuration().raw, "bootstrap"), "dcs") : old.document;
-  const std::string before = config_text(stored);
+  const std::string before = client::config_text(stored);
   std::string after;
   const json::object wanted = options.interactive() ? changed_by_editor(context, *cluster, before, cluster_name, after) : changed_by_options(context, stored, options);
-  require_storable(wanted);  // before it is shown
-  if (!options.interactive()) after = config_text(wanted);
+  client::require_storable(wanted);  // before it is shown
+  if (!options.interactive()) after = client::config_text(wanted);
   tally.details = {{"changed", wanted != stored}, {"before", stored}, {"after", wanted}};
   if (wanted == stored) {
     if (!options.quiet) context.out() << "Not changed\n";
@@ -95,14 +95,14 @@ int edit_config(Context& context, Tally& tally, const std::string& cluster_name,
     const auto diff = unified_diff(before, after);
     page(context.streams().out_is_terminal ? coloured(diff) : diff, context.streams(), context.environment());
   }
-  review_change(context, tally, cluster_name, *cluster, wanted);
+  client::review_change(context, tally, cluster_name, *cluster, wanted);
   if (tally.only_says("PUT", "config")) return 0;
   if (options.reads_stdin() && !options.force && !tally.as_json()) {
     context.out() << "Use --force option to apply changes\n";
     return 0;
   }
   if (!options.force && !context.prompt().confirm("Apply these changes?")) return 0;
-  write_tried_configuration(context, cluster_name, *cluster, wanted);
+  client::write_tried_configuration(context, cluster_name, *cluster, wanted);
   context.out() << "Configuration changed\n";
   return 0;
 }
@@ -117,7 +117,7 @@ int run_show_config(Context& context, Words words) {
   context.ask_for_secrets();
   const auto cluster = context.read(context.cluster_in(names));
   if (context.answers_in_json()) context.print_json(cluster->config ? json::value(cluster->config->document) : json::value(nullptr));
-  else if (cluster->config) context.out() << config_text(cluster->config->document) << "\n";
+  else if (cluster->config) context.out() << client::config_text(cluster->config->document) << "\n";
   return 0;
 }
 

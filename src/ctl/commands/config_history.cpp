@@ -6,11 +6,11 @@
 #include <filesystem>
 #include <set>
 
+#include "client/configuring/config_change.hpp"
+#include "client/configuring/config_write.hpp"
+#include "client/configuring/hba_trial.hpp"
+#include "client/history_sources.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/configuring/config_change.hpp"
-#include "ctl/configuring/config_write.hpp"
-#include "ctl/configuring/hba_trial.hpp"
-#include "ctl/reaching/history_sources.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/unified_diff.hpp"
 #include "model/json_fields.hpp"
@@ -60,7 +60,7 @@ ConfigVersions versions_told(const CallResult& answer, const std::string& member
   return read_versions(rows && rows->is_array() ? rows->get_array() : json::array(), member);
 }
 
-ConfigVersions versions_on_disk(Context& context, const HistorySources& sources, settings::Secrets secrets) {
+ConfigVersions versions_on_disk(Context& context, const client::HistorySources& sources, settings::Secrets secrets) {
   return read_versions(settings::versions_in(sources.read(settings::kConfigHistoryFile), secrets),
                        context.settings().name.text);
 }
@@ -86,7 +86,7 @@ ConfigVersions merge_versions(ConfigVersions seen) {
 }
 
 // Oldest first, secrets masked. Throws Failure when nobody has any.
-ConfigVersions fetch_versions(Context& context, const HistorySources& sources) {
+ConfigVersions fetch_versions(Context& context, const client::HistorySources& sources) {
   std::vector<Call> calls;
   calls.reserve(sources.cluster.members.size());
   for (const auto& [name, member] : sources.cluster.members)
@@ -105,7 +105,7 @@ ConfigVersions fetch_versions(Context& context, const HistorySources& sources) {
 }
 
 // The version's document with its secrets. Throws Failure unless the caller is an admin or may read the node's files.
-json::object whole_document(Context& context, const HistorySources& sources, const ConfigVersion& version) {
+json::object whole_document(Context& context, const client::HistorySources& sources, const ConfigVersion& version) {
   const auto find_in = [&](const ConfigVersions& versions) {
     std::optional<json::object> found;
     for (const auto& one : versions) {
@@ -175,7 +175,7 @@ json::object changes_between(const ConfigVersions& versions, std::size_t from, s
 // `before` and `after` have their secrets masked, so a changed secret shows only in `changes`, and is named from there.
 void print_masked_diff(Context& context, const json::object& before, const json::object& after,
                        const json::object& changes) {
-  context.out() << unified_diff(config_text(before), config_text(after));
+  context.out() << unified_diff(client::config_text(before), client::config_text(after));
   const json::object visible = settings::what_changed(before, after);
   for (const auto& change : changes) {
     if (!visible.contains(change.key()))
@@ -186,7 +186,7 @@ void print_masked_diff(Context& context, const json::object& before, const json:
 
 int roll_back(Context& context, Tally& tally, const std::string& cluster_name, const Words& numbers, bool force) {
   context.ask_for_secrets();
-  const auto sources = find_history(context, cluster_name);
+  const auto sources = client::find_history(context, cluster_name);
   if (!sources.store_error.empty()) throw Failure{sources.store_error};
   const auto versions = fetch_versions(context, sources);
   const auto& version = versions[numbers.empty() ? before_last_change(versions, sources.cluster)
@@ -206,16 +206,16 @@ int roll_back(Context& context, Tally& tally, const std::string& cluster_name, c
     context.out() << "Pause, maintenance, and whether this is a standby cluster stay as they are now\n";
   print_masked_diff(context, before, after, settings::what_changed(key.document, wanted));
   if (wanted == key.document) return 0;
-  review_change(context, tally, cluster_name, sources.cluster, wanted);
+  client::review_change(context, tally, cluster_name, sources.cluster, wanted);
   if (tally.only_says("PUT", "config")) return 0;
   if (!force && !context.prompt().confirm("Apply these changes?")) throw Failure{"Aborted rollback"};
-  write_tried_configuration(context, cluster_name, sources.cluster, wanted);
+  client::write_tried_configuration(context, cluster_name, sources.cluster, wanted);
   context.out() << "Configuration changed\n";
   return 0;
 }
 
 settings::Layers layers_here(Context& context, const std::string& cluster_name) {
-  const auto sources = find_history(context, cluster_name);
+  const auto sources = client::find_history(context, cluster_name);
   settings::Layers layers;
   layers.neighbours = model::neighbours_in(sources.cluster);
   if (sources.cluster.config) layers.dynamic = sources.cluster.config->document;
@@ -251,7 +251,7 @@ int run_config_history(Context& context, Words words) {
   Arguments arguments(context, "[CLUSTER_NAME]", "Who changed the dynamic configuration, when, and how");
   arguments.rest(names).parse(std::move(words));
   const auto cluster_name = cluster_before_versions(context, arguments, names, 0);
-  const auto versions = fetch_versions(context, find_history(context, cluster_name));
+  const auto versions = fetch_versions(context, client::find_history(context, cluster_name));
   Records table{.columns = {{.name = "Version", .align_right = true},
                             {.name = "Time"},
                             {.name = "By"},
@@ -289,7 +289,7 @@ int run_config_diff(Context& context, Words words) {
                       "Compare two versions. Without TO: the newest. Without FROM: the one before the last change");
   arguments.rest(numbers).parse(std::move(words));
   const auto cluster_name = cluster_before_versions(context, arguments, numbers, 2);
-  const auto versions = fetch_versions(context, find_history(context, cluster_name));
+  const auto versions = fetch_versions(context, client::find_history(context, cluster_name));
   const std::size_t from =
       numbers.empty() ? before_last_change(versions, {}) : find_version(context, versions, numbers[0]);
   const std::size_t to = numbers.size() < 2 ? versions.size() - 1 : find_version(context, versions, numbers[1]);

@@ -128,7 +128,7 @@ int run_doctor(Context& context, Words words) {
   else
     context.load(files.front());
 
-  Facts facts = gather(context, context.cluster_name(cluster_option), kProbe);
+  Facts facts = client::gather(context, context.cluster_name(cluster_option), kProbe);
   const std::string& name = context.settings().name.text;
   const MemberFacts* own = facts.find(name);
   const bool is_node_file = !files.empty() && !context.settings().postgresql.data_dir.empty();

@@ -1,151 +1,14 @@
 // drain: this host waits for its turn, and hands over what it does for the cluster, so that it may go down.
-//
-// The turn is the member's maintenance. It is written only over a configuration in which nobody else has one, so two
-// hosts never have it together. It lasts through the reboot, and the member ends it itself (rules/modes/maintenance).
-#include <fmt/format.h>
-#include <fmt/ostream.h>
 
-#include <algorithm>
-
-#include "checks/protection.hpp"
+#include "client/drain.hpp"
 #include "ctl/asking/durations.hpp"
-#include "ctl/asking/interrupt.hpp"
+#include "ctl/asking/maintenance_note.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/configuring/config_write.hpp"
-#include "ctl/configuring/maintenance_note.hpp"
-#include "ctl/turn.hpp"
-#include "model/json_fields.hpp"
-#include "model/json_merge.hpp"
+#include "ctl/tally.hpp"
 #include "model/timestamp.hpp"
 #include "system/clock.hpp"
 
 namespace matriarch::ctl {
-namespace {
-
-using namespace std::chrono_literals;
-
-class Drain : HostTurn {
- public:
-  Drain(Context& context, Tally& tally, std::string cluster, model::Milliseconds patience)
-      : HostTurn(context, tally, std::move(cluster)), deadline_(now() + patience) {}
-
-  void begin(const std::function<boost::json::object()>& note) {
-    const Facts facts = look();
-    if (!facts.store_answered()) throw Failure{"cannot read the cluster: " + facts.store_error};
-    if (const std::string why = checks::why_indispensable(facts, name_); !why.empty())
-      throw Failure{fmt::format("writes would stop without {}: {}", name_, why)};
-    if (const MemberFacts* own = facts.find(name_); own != nullptr && own->live.state == "running") {
-      if (const std::string why = checks::why_would_not_start(name_, own->live); !why.empty())
-        throw Failure{why + ". Mend that first; `status` has the next step"};
-    }
-    if (tally_.is_dry_run()) return say_what_would_be(facts);
-    const boost::json::object had = own_note(facts.cluster);
-    const bool is_operators = !had.empty() && !had.contains("booted_at");  // only they end it
-    if (!is_operators) take_turn(note);
-    say_on_interrupt("This member stays in maintenance until its host boots, or: drain --end\n");
-    try {
-      await([this](const Facts& seen) { return hand_over(seen); });
-    } catch (const Failure&) {
-      if (had.empty()) say(failure_of([this] { end(); }));
-      throw;
-    }
-    tally_.details["may_go_down"] = true;
-    fmt::print(context_.out(), "{} may go down now. It takes part again {}after `{} drain --end`.\n", name_,
-               facts.find(name_) != nullptr && !is_operators ? "when its host has booted, or " : "",
-               context_.invocation());
-  }
-
-  void end() {
-    const auto view = context_.read(cluster_);
-    if (own_note(*view).empty()) return say(name_ + " is not drained");
-    if (tally_.only_says("PUT", "config")) return;
-    write_configuration(context_, cluster_, *view, with_note(*view, std::nullopt));
-    say(name_ + " takes part again");
-  }
-
- private:
-  using Moment = std::chrono::steady_clock::time_point;
-  static Moment now() { return std::chrono::steady_clock::now(); }
-
-  boost::json::object own_note(const model::Cluster& view) const {
-    const auto document = view.configuration();
-    return model::object_at(model::object_at(model::object_at(document, "matriarch"), "maintenance"), name_);
-  }
-
-  boost::json::object with_note(const model::Cluster& view, const std::optional<boost::json::object>& note) const {
-    boost::json::object document = view.configuration();
-    model::merge_patch(document, maintenance_patch(view, name_, note));
-    return document;
-  }
-
-  void await(const Step& step) {
-    const auto left = std::chrono::ceil<model::Milliseconds>(deadline_ - now());
-    if (const std::string why = HostTurn::await(context_.waiting(left, 500ms), step); !why.empty())
-      throw Failure{fmt::format("{} may not go down: {}", name_, why), 4};
-  }
-
-  std::string obstacle(const Facts& facts) const {
-    const checks::Judgement judgement = checks::judge(facts, context_.program_in_advice());
-    std::string why = checks::why_not_whole(facts, judgement, name_);
-    if (!why.empty() || !leads(facts)) return why;
-    why = checks::why_no_standby_is_fit(facts.members, *facts.leader());
-    return why.empty() ? checks::why_primary_must_stay(judgement) : why;
-  }
-
-  void say_what_would_be(const Facts& facts) {
-    const std::string why = obstacle(facts);
-    tally_.details["waits_for"] = why.empty() ? boost::json::value() : boost::json::value(why);
-    if (!why.empty()) throw Failure{fmt::format("{} would wait: {}", name_, why), 4};
-    fmt::print(context_.out(), "{} would {}be free to go down. Nothing was changed.\n", name_,
-               leads(facts) ? "hand the primary over, and " : "");
-  }
-
-  // A primary lets every standby that waits go first. So it moves once, and to a host that is done.
-  void take_turn(const std::function<boost::json::object()>& note) {
-    constexpr auto kStandbysFirst = 3s;
-    Moment hindered_at = now();
-    await([&](const Facts& facts) -> std::string {
-      if (std::string why = obstacle(facts); !why.empty()) return hindered_at = now(), why;
-      if (leads(facts) && now() < std::min(hindered_at + kStandbysFirst, deadline_))
-        return "standbys that ask go first";
-      return write_note(facts, with_note(facts.cluster, note()));
-    });
-  }
-
-  std::string hand_over(const Facts& facts) {
-    if (facts.store_answered() && own_note(facts.cluster).empty())
-      throw Failure{"the maintenance of " + name_ + " has ended meanwhile"};
-    if (std::string why = obstacle(facts); !why.empty()) return why;
-    if (leads(facts)) return give_primary_away(facts);
-    const auto& confirming = facts.cluster.sync.voters;
-    if (confirming.contains(model::MemberName(name_))) return "commits still wait for this member";
-    const bool another_could = std::ranges::any_of(facts.members, [&](const MemberFacts& member) {
-      return member.name != name_ && !facts.leads(member) && member.live.streams() && !member.stored.tags.nosync() &&
-             !member.stored.tags.nofailover();
-    });
-    if (facts.cluster.sync.active() && confirming.empty() && another_could)
-      return "no other standby is synchronous yet";
-    return leads_store() ? "this member still leads the store" : "";
-  }
-
-  // The store's leadership follows the primary by itself. Where it cannot, the store hands it over when it stops.
-  bool leads_store() {
-    constexpr auto kFollowsWithin = 5s;
-    if (!context_.settings().uses_embedded_store()) return false;
-    if (!store_is_awaited_since_) store_is_awaited_since_ = now();
-    const auto members = context_.store_members();
-    const checks::StoreMember* own = members ? members->find(name_) : nullptr;
-    const bool leads = own != nullptr && own->leads;
-    if (!leads || now() < *store_is_awaited_since_ + kFollowsWithin) return leads;
-    say("This member still leads the store, and hands that over when its service stops.");
-    return false;
-  }
-
-  Moment deadline_;
-  std::optional<Moment> store_is_awaited_since_;
-};
-
-}  // namespace
 
 int run_drain(Context& context, Words words) {
   bool ends = false;
@@ -173,12 +36,12 @@ int run_drain(Context& context, Words words) {
   };
   note();  // a wrong option is refused before the wait
   const std::string cluster = context.cluster_name(std::nullopt);
-  Drain drain(context, tally, cluster, duration_of(arguments, "--timeout", timeout, 1h));
+  const auto patience = duration_of(arguments, "--timeout", timeout, std::chrono::hours(1));
   return tally.carry_out(cluster, [&] {
     if (ends)
-      drain.end();
+      client::end_drain(context, tally);
     else
-      drain.begin(note);
+      client::drain(context, tally, note, patience);
     return 0;
   });
 }

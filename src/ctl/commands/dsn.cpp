@@ -4,15 +4,15 @@
 
 #include <algorithm>
 
+#include "client/roles.hpp"
 #include "ctl/asking/arguments.hpp"
 #include "ctl/asking/durations.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/reaching/roles.hpp"
-#include "ctl/routing/driver_needs.hpp"
 #include "host/addresses.hpp"
 #include "host/node_service.hpp"
 #include "model/member_view.hpp"
 #include "model/other_site.hpp"
+#include "routers/driver_needs.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -21,20 +21,22 @@ struct DsnRequest {
   Words names;
   std::optional<std::string> member, via, ca_file;
   std::optional<model::PoolMode> pool;
-  RoleFilter role = RoleFilter::kAny;
+  client::RoleFilter role = client::RoleFilter::kAny;
   bool names_all = false;
-  std::optional<SqlClient> client;  // none: only the addresses, as patronictl prints them
+  std::optional<routers::SqlClient> client;  // none: only the addresses, as patronictl prints them
 
   // Roles change, and a string with all members in it stays true.
   bool finds_by_itself() const { return (names_all || client) && !member; }
-  Wanted wanted() const {
-    if (member || role == RoleFilter::kAny) return Wanted::kAny;
-    return role == RoleFilter::kReplica ? Wanted::kStandby : Wanted::kPrimary;
+  routers::WantedServer wanted() const {
+    if (member || role == client::RoleFilter::kAny) return routers::WantedServer::kAny;
+    return role == client::RoleFilter::kReplica ? routers::WantedServer::kStandby : routers::WantedServer::kPrimary;
   }
 };
 
-std::chrono::seconds query_limit_of(const Arguments& arguments, Use use, const std::optional<std::string>& text) {
-  if (use != Use::kJdbc && use != Use::kAsyncpg) arguments.fail("--query-limit is for --for jdbc and --for asyncpg.");
+std::chrono::seconds query_limit_of(const Arguments& arguments, routers::Use use,
+                                    const std::optional<std::string>& text) {
+  if (use != routers::Use::kJdbc && use != routers::Use::kAsyncpg)
+    arguments.fail("--query-limit is for --for jdbc and --for asyncpg.");
   const auto limit = std::chrono::ceil<std::chrono::seconds>(duration_of(arguments, "--query-limit", text, {}));
   // JDBC counts it in milliseconds, in 32 bits.
   if (limit.count() < 1 || limit > std::chrono::days(24))
@@ -51,7 +53,7 @@ DsnRequest read_dsn_request(Context& context, Words words) {
       .option("-m,--member", request.member, "Generate a dsn for this member")
       .option("--for", use_name,
               fmt::format("For that use or driver, with every member or the virtual IP: {}",
-                          fmt::join(names_of_uses(), ", ")),
+                          fmt::join(routers::names_of_uses(), ", ")),
               "USE")
       .option("--via", request.via, "Through that way in: pgbouncer, haproxy, direct, or the name of one router", "WAY")
       .option("--pool", pool, "Through that pool of PgBouncer [default: session, if there is one]",
@@ -65,8 +67,8 @@ DsnRequest read_dsn_request(Context& context, Words words) {
       .rest(request.names);
   arguments.parse(std::move(words));
   if (role && request.member) throw Failure{"--role and --member are mutually exclusive options"};
-  const auto filter = parse_role(role.value_or("leader"));
-  if (!filter) arguments.fail_choice("'--role' / '-r'", role.value_or(""), kRoleChoices);
+  const auto filter = client::parse_role(role.value_or("leader"));
+  if (!filter) arguments.fail_choice("'--role' / '-r'", role.value_or(""), client::kRoleChoices);
   request.role = *filter;
   if (pool) {
     request.pool = model::parse_pool_mode(*pool);
@@ -75,16 +77,18 @@ DsnRequest read_dsn_request(Context& context, Words words) {
   }
   if (request.via && request.member) throw Failure{"--via and --member are mutually exclusive options"};
   if (!use_name && !request.via && !user && !database && !request.ca_file && !limit) return request;
-  const auto use = parse_use(use_name.value_or("app"));
+  const auto use = routers::parse_use(use_name.value_or("app"));
   if (!use)
-    arguments.fail_choice("'--for'", use_name.value_or(""), fmt::format("'{}'", fmt::join(names_of_uses(), "', '")));
+    arguments.fail_choice("'--for'", use_name.value_or(""),
+                          fmt::format("'{}'", fmt::join(routers::names_of_uses(), "', '")));
   request.client = {.use = *use, .user = user.value_or(""), .database = database.value_or("")};
   if (limit) request.client->query_limit = query_limit_of(arguments, *use, limit);
   return request;
 }
 
 std::vector<model::MemberView> members_in_dsn(const model::Cluster& cluster, const DsnRequest& request) {
-  const auto chosen = members_with(cluster, request.finds_by_itself() ? RoleFilter::kAny : request.role);
+  const auto chosen =
+      client::members_with(cluster, request.finds_by_itself() ? client::RoleFilter::kAny : request.role);
   auto views = model::describe_members(cluster);
   std::erase_if(views, [&](const model::MemberView& view) {
     return !view.address ||
@@ -103,34 +107,36 @@ std::string bare_dsn(const DsnRequest& request, const std::vector<model::HostPor
   }
   std::string dsn = fmt::format("host={} port={}", fmt::join(hosts, ","), fmt::join(ports, ","));
   if (!request.finds_by_itself()) return dsn;
-  if (request.wanted() == Wanted::kPrimary) dsn += " target_session_attrs=read-write";
-  if (request.wanted() == Wanted::kStandby) dsn += " target_session_attrs=prefer-standby";
+  if (request.wanted() == routers::WantedServer::kPrimary) dsn += " target_session_attrs=read-write";
+  if (request.wanted() == routers::WantedServer::kStandby) dsn += " target_session_attrs=prefer-standby";
   // A host that is gone answers nothing. Unlike tcp_user_timeout, keep-alives spare a server that merely does not read.
   return dsn + " connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3";
 }
 
-WayIn way_in_for(const DsnRequest& request, const model::Settings& settings, const std::string& cluster,
-                 std::vector<model::Router> routers, const std::vector<model::HostPort>& members) {
-  WayIn way{
-      .kind = request.member ? WayIn::kOneMember : WayIn::kMembers, .addresses = members, .wanted = request.wanted()};
+routers::WayIn way_in_for(const DsnRequest& request, const model::Settings& settings, const std::string& cluster,
+                          std::vector<model::Router> routers, const std::vector<model::HostPort>& members) {
+  routers::WayIn way{.kind = request.member ? routers::WayIn::kOneMember : routers::WayIn::kMembers,
+                     .addresses = members,
+                     .wanted = request.wanted()};
   // A driver that takes one address gets the first.
   const auto elsewhere =
       std::ranges::stable_partition(routers, [](const auto& one) { return host::is_this_host(one.address.host); });
-  if (request.via) return way_in_named(*request.via, request.pool, routers, way);
+  if (request.via) return routers::way_in_named(*request.via, request.pool, routers, way);
   const std::string& vip = settings.vip.address;
-  if (!request.names_all && way.wanted == Wanted::kPrimary && !vip.empty() && cluster == settings.scope) {
-    return {.kind = WayIn::kVirtualIp,
+  if (!request.names_all && way.wanted == routers::WantedServer::kPrimary && !vip.empty() &&
+      cluster == settings.scope) {
+    return {.kind = routers::WayIn::kVirtualIp,
             .addresses = {{vip.substr(0, vip.find('/')), settings.postgresql.connect_address.port}}};
   }
   const auto follower =
       std::ranges::find(routers.begin(), elsewhere.begin(), model::RouterKind::kDirect, &model::Router::kind);
-  if (follower != elsewhere.begin() && way.wanted == Wanted::kPrimary) way.router = *follower;
+  if (follower != elsewhere.begin() && way.wanted == routers::WantedServer::kPrimary) way.router = *follower;
   return way;
 }
 
 // A host without a server cannot know, and takes PostgreSQL to have the API's authority, as it has after `create`. If
 // that is wrong, the client refuses the server.
-bool has_authority_of_cluster(const model::Settings& settings, const WayIn& way) {
+bool has_authority_of_cluster(const model::Settings& settings, const routers::WayIn& way) {
   if (way.router && way.router->is_pooler()) return way.router->has_tls;
   if (settings.postgresql.data_dir.empty()) return !settings.api_authority().empty();
   const auto used = settings.postgresql.parameters.find("ssl_cert_file");
@@ -139,28 +145,29 @@ bool has_authority_of_cluster(const model::Settings& settings, const WayIn& way)
 }
 
 // The others are carried to hosts without the authority's file by scripts that were written for earlier versions.
-bool verifies_unasked(Use use) {
-  return use != Use::kApp && use != Use::kBulk && use != Use::kSubscription && use != Use::kJdbc;
+bool verifies_unasked(routers::Use use) {
+  return use != routers::Use::kApp && use != routers::Use::kBulk && use != routers::Use::kSubscription &&
+         use != routers::Use::kJdbc;
 }
 
-std::pair<std::string, DriverNeeds> dsn_for_client(const DsnRequest& request, SqlClient client,
-                                                   const model::Settings& settings, const std::string& cluster,
-                                                   const WayIn& way) {
+std::pair<std::string, routers::DriverNeeds> dsn_for_client(const DsnRequest& request, routers::SqlClient client,
+                                                            const model::Settings& settings, const std::string& cluster,
+                                                            const routers::WayIn& way) {
   const bool names_copy = !request.ca_file && verifies_unasked(client.use) && has_authority_of_cluster(settings, way);
   // No application may read the node's own file.
   client.authority =
       names_copy ? fmt::format("/etc/matriarch/{}-authority.crt", cluster) : request.ca_file.value_or("");
-  DriverNeeds needs = needs_of(client, way);
+  routers::DriverNeeds needs = routers::needs_of(client, way);
   if (names_copy) {
     needs.notes.push_back({"authority", fmt::format("The client needs a readable copy of a node's {} as {}. --ca-file "
                                                     "names another place",
                                                     host::Files(cluster).authority, client.authority)});
   }
-  if (client.use == Use::kNode && client.authority.empty())
+  if (client.use == routers::Use::kNode && client.authority.empty())
     needs.notes.push_back({"no_tls", "node-postgres uses TLS only with an authority: name one with --ca-file"});
   if (way.router && !request.via)
     needs.notes.push_back({"only_on_its_host", "This string relies on this host's follower: use it only here"});
-  return {connection_string(client, way), std::move(needs)};
+  return {routers::connection_string(client, way), std::move(needs)};
 }
 
 }  // namespace
@@ -183,9 +190,9 @@ int run_dsn(Context& context, Words words) {
   }
   request.names_all |= other.exists();  // the virtual IP stays at its site
   std::string dsn = bare_dsn(request, addresses);
-  DriverNeeds needs;
+  routers::DriverNeeds needs;
   if (request.client) {
-    const WayIn way =
+    const routers::WayIn way =
         way_in_for(request, context.settings(), cluster_name, model::routers_in(cluster->configuration()), addresses);
     std::tie(dsn, needs) = dsn_for_client(request, *request.client, context.settings(), cluster_name, way);
   }

@@ -7,7 +7,8 @@
 #include "ctl/asking/durations.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/reaching/member_events.hpp"
+#include "client/member_events.hpp"
+#include "ctl/showing/event_story.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::ctl {
@@ -27,7 +28,7 @@ int run_events(Context& context, Words words) {
   const auto cluster_name = context.cluster_in(names);
   const auto begin = context.wall_now() - since;
   EventStory story;
-  auto sources = find_history(context, cluster_name);
+  auto sources = client::find_history(context, cluster_name);
   auto events = story.read_on(context, sources);
   if (!sources.store_error.empty()) fmt::print(context.streams().err, "Warning: {}\n", sources.store_error);
   for (const auto& name : story.silent_members(sources.cluster)) fmt::print(context.streams().err, "Warning: {} does not answer: most of its events are missing\n", name);

@@ -6,7 +6,7 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/asking/local_zone.hpp"
-#include "ctl/reaching/selection.hpp"
+#include "ctl/asking/selection.hpp"
 #include "ctl/tally.hpp"
 
 namespace matriarch::ctl {
@@ -38,7 +38,7 @@ int flush_switchover(Context& context, Tally& tally, const std::string& cluster_
     context.out() << "No pending scheduled switchover\n";
     return 0;
   }
-  for (const auto* member : leader_first(*cluster)) {
+  for (const auto* member : client::leader_first(*cluster)) {
     const auto sent = tally.send(*member, {.method = "DELETE", .endpoint = "switchover", .timeout = 15s});
     if (!sent) return 0;
     const auto& answer = *sent;

@@ -11,19 +11,18 @@
 #include "ctl/asking/durations.hpp"
 #include "ctl/asking/input.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/nodes/new_node.hpp"
-#include "ctl/routing/monitoring_files.hpp"
-#include "ctl/routing/router_world.hpp"
+#include "ctl/showing/monitoring_files.hpp"
 #include "ctl/showing/output.hpp"
 #include "host/addresses.hpp"
 #include "model/json_fields.hpp"
 #include "model/quantity.hpp"
+#include "node_files/node_certificates.hpp"
+#include "node_files/passwords.hpp"
 #include "routers/addresses.hpp"
 #include "routers/connections.hpp"
 #include "routers/follower.hpp"
 #include "routers/written_file.hpp"
-#include "setup/node_certificates.hpp"
-#include "setup/passwords.hpp"
+#include "setup/nodes/new_node.hpp"
 #include "system/command.hpp"
 #include "system/file.hpp"
 
@@ -265,14 +264,14 @@ RoutedCluster members_for(Context& context, const GenerateOptions& options, Prog
 
 // A router reads that file only when it is reloaded, so its own text must change with it.
 std::string note_of_authority(char comment, const std::string& ca_file) {
-  const auto authorities = setup::read_pem(ca_file);
-  return authorities ? fmt::format("{} The authorities: {}\n", comment, setup::mark_of(*authorities)) : "";
+  const auto authorities = node_files::read_pem(ca_file);
+  return authorities ? fmt::format("{} The authorities: {}\n", comment, node_files::mark_of(*authorities)) : "";
 }
 
-routers::Render haproxy_render(Context& context, const routers::World& world, const GenerateOptions& options,
-                               std::uint16_t port, const std::string& lag) {
+routers::Render haproxy_render(Context& context, const GenerateOptions& options, std::uint16_t port,
+                               const std::string& lag) {
   const std::string before = options.follow ? routers::text_of_file(options.output.value_or("")).value_or("") : "";
-  const auto addresses = std::make_shared<routers::Addresses>(world, 2s, routers::addresses_in_haproxy_file(before));
+  const auto addresses = std::make_shared<routers::Addresses>(context, 2s, routers::addresses_in_haproxy_file(before));
   return [=, &context](ClusterMonitor& monitor, const Learnt& learnt) {
     const auto& settings = context.settings();
     const std::string ca_file =
@@ -314,9 +313,9 @@ routers::Render pgbouncer_render(const GenerateOptions& options, std::uint16_t p
   };
 }
 
-routers::Render render_for(Context& context, const routers::World& world, const GenerateOptions& options,
-                           Program program, std::uint16_t port, const std::string& lag) {
-  if (program == Program::kHaproxy) return haproxy_render(context, world, options, port, lag);
+routers::Render render_for(Context& context, const GenerateOptions& options, Program program, std::uint16_t port,
+                           const std::string& lag) {
+  if (program == Program::kHaproxy) return haproxy_render(context, options, port, lag);
   if (program == Program::kPgbouncer) return pgbouncer_render(options, port, lag);
   return [program](ClusterMonitor& monitor, const Learnt&) {
     return program == Program::kAlerts ? alert_rules(monitor.cluster()) : routers::members_document(monitor.cluster());
@@ -453,16 +452,16 @@ int run_generate(Context& context, Words words) {
   }
   const auto forget_after = duration_of(arguments, "--forget-after", options.forget_after, 10min);
   const auto port = options.port ? port_of(arguments, "--port", *options.port) : row.port;
-  const routers::World world = world_for_routers(context);
-  const auto render = render_for(context, world, options, row.program, port, lag_of(arguments, options.lag));
+  const auto render = render_for(context, options, row.program, port, lag_of(arguments, options.lag));
   if (options.remember && system::exists(*options.remember)) options.from = {*options.remember};
-  ClusterMonitor monitor(world, members_for(context, options, row.program), forget_after, options.router.value_or(""));
+  ClusterMonitor monitor(context, members_for(context, options, row.program), forget_after,
+                         options.router.value_or(""));
   require_guard(options, monitor);
   if (options.follow && !context.is_dry_run()) {
     if (row.program == Program::kDirect) must(routers::try_ending_a_connection(context.io()));
     routers::Following what = following(options, row, port);
     what.render = render;
-    routers::follow(world, what, monitor);
+    routers::follow(context, what, monitor);
   }
   const Learnt learnt{
       .duties = {.has_sessions = options.pool != "transaction", .resets_transactions = options.pool == "transaction"}};

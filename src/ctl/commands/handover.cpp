@@ -104,7 +104,7 @@ void warn_of_loss(Context& context, const Cluster& cluster, const Handover& orde
 // A store without a leader may be only one half of the cluster.
 void refuse_second_primary(Context& context, const Cluster& cluster, const std::string& cluster_name, const Handover& order) {
   if (cluster.leader || order.risks_two_primaries) return;
-  const Facts facts = gather(context, cluster_name, kProbe);
+  const Facts facts = client::gather(context, cluster_name, kProbe);
   const std::string rival = checks::sign_of_another_primary(facts, order.candidate.value_or(""));
   if (!rival.empty()) throw Failure{fmt::format("No failover: {}. Stop that first, or insist with --risk-two-primaries", rival)};
   if (const std::string caution = checks::caution_before_failover(facts); !caution.empty()) fmt::print(context.streams().err, "Warning: {}\n", caution);
@@ -280,7 +280,7 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
   ask_for_synchronous(context, *cluster, order);
   const auto time = choose_time(context, *cluster, order);
   tally.details = details_of(*cluster, order, time);
-  if (leader_has_logical_slots(context, *cluster)) tally.details["unkept_slots"] = warn_of_unkept_slots(context, gather(context, cluster_name, kProbe));
+  if (leader_has_logical_slots(context, *cluster)) tally.details["unkept_slots"] = warn_of_unkept_slots(context, client::gather(context, cluster_name, kProbe));
   if (order.is_switchover()) refuse_loss_of(tally.details.at("unkept_slots").as_array());
   if (order.is_switchover()) tally.details["unlogged_tables"] = tell_unlogged_tables(context, *cluster);
   confirm_handover(context, *cluster, cluster_name, order, time);

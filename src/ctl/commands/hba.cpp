@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <boost/algorithm/string/replace.hpp>
 
+#include "client/configuring/config_write.hpp"
+#include "client/configuring/hba_sessions.hpp"
+#include "client/configuring/hba_trial.hpp"
+#include "client/configuring/hba_warning.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/configuring/config_write.hpp"
-#include "ctl/configuring/hba_sessions.hpp"
-#include "ctl/configuring/hba_trial.hpp"
-#include "ctl/configuring/hba_warning.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_text.hpp"
@@ -29,7 +29,7 @@ struct HbaRequest {
 };
 
 struct HbaChange {
-  HbaList list;  // as it is
+  client::HbaList list;  // as it is
   std::size_t at = 0;
 };
 
@@ -39,7 +39,7 @@ bool is_line_number(const std::string& word) {
 
 int list_hba(Context& context, const std::string& cluster_name) {
   std::map<std::string, std::string> silent;
-  const auto lists = hba_lists(gather_hba(context, *context.read(cluster_name), silent));
+  const auto lists = client::hba_lists(client::gather_hba(context, *context.read(cluster_name), silent));
   json::array rows;
   std::string text;
   for (const auto& list : lists) {
@@ -85,7 +85,7 @@ std::vector<model::HbaField> fields_of(const std::string& line, bool masks) {
 
 // The places of this line in the list; blanks and comments do not count. A member masks the secrets in its own lists,
 // so for a line with a secret its own search (`found`) decides.
-std::vector<std::size_t> find_hba_lines(const HbaList& list, const std::string& line) {
+std::vector<std::size_t> find_hba_lines(const client::HbaList& list, const std::string& line) {
   const bool compares_masked = !list.owner.empty() || is_masked(line);
   const auto wanted = fields_of(line, compares_masked);
   std::vector<std::size_t> places;
@@ -108,12 +108,12 @@ std::vector<std::size_t> find_hba_lines(const HbaList& list, const std::string& 
 struct HbaLineMeant {
   std::string text;
   std::map<std::string, std::size_t> numbered = {};  // by the place of the list
-  std::vector<std::size_t> in(const HbaList& list) const {
+  std::vector<std::size_t> in(const client::HbaList& list) const {
     return numbered.contains(list.place()) ? std::vector{numbered.at(list.place())} : find_hba_lines(list, text);
   }
 };
 
-HbaLineMeant hba_line_meant(const std::vector<HbaList>& lists, const std::string& word) {
+HbaLineMeant hba_line_meant(const std::vector<client::HbaList>& lists, const std::string& word) {
   if (!is_line_number(word)) return {word};
   const bool some_are_used = std::ranges::any_of(lists, [](const auto& list) { return !list.used_by.empty(); });
   const std::size_t number = word.size() < 9 ? std::stoul(word) : 0;
@@ -131,7 +131,7 @@ HbaLineMeant hba_line_meant(const std::vector<HbaList>& lists, const std::string
   return meant;
 }
 
-std::size_t place_of_new_line(const HbaList& list, const HbaRequest& request,
+std::size_t place_of_new_line(const client::HbaList& list, const HbaRequest& request,
                               const std::optional<HbaLineMeant>& before) {
   if (!before) return request.first ? 0 : list.lines.size();
   const auto places = before->in(list);
@@ -155,7 +155,7 @@ void warn_if_shadowed(Context& context, const HbaChange& change, const std::stri
 
 // An operator may have accepted that this line trusts a router. That consent goes with the line, so that it is reported
 // as a new danger if it is ever added again.
-void withdraw_trust(ClusterHba& hba, const std::string& removed) {
+void withdraw_trust(client::ClusterHba& hba, const std::string& removed) {
   for (model::Router router : model::routers_in(hba.shared)) {
     const auto is_it = [&](const std::string& line) { return fields_of(line, false) == fields_of(removed, false); };
     if (std::erase_if(router.trusted_lines, is_it) > 0)
@@ -164,14 +164,14 @@ void withdraw_trust(ClusterHba& hba, const std::string& removed) {
 }
 
 // Prints the change of each list, and makes it in `hba`. Nothing is written yet.
-std::vector<HbaChange> plan_hba_changes(Context& context, ClusterHba& hba, HbaRequest request) {
-  const auto lists = hba_lists(hba);
+std::vector<HbaChange> plan_hba_changes(Context& context, client::ClusterHba& hba, HbaRequest request) {
+  const auto lists = client::hba_lists(hba);
   if (lists.empty()) throw Failure{"there are no shared lines, and no member tells where its own are"};
   const HbaLineMeant meant = hba_line_meant(lists, request.line);
   const auto before = request.before ? std::optional(hba_line_meant(lists, *request.before)) : std::nullopt;
   request.line = meant.text;
   std::vector<HbaChange> changes;
-  for (HbaList list : lists) {
+  for (client::HbaList list : lists) {
     const auto found = meant.in(list);
     if (found.empty() != request.adds()) continue;
     const HbaChange change{.list = list,
@@ -192,7 +192,7 @@ std::vector<HbaChange> plan_hba_changes(Context& context, ClusterHba& hba, HbaRe
       if (found.size() > 1)
         fmt::print(context.streams().err, "Warning: the line stands there again further down, and that one stays\n");
     }
-    replace_list(hba, list);
+    client::replace_list(hba, list);
     changes.push_back(change);
   }
   if (!request.adds() && !changes.empty()) withdraw_trust(hba, request.line);
@@ -214,7 +214,7 @@ void refuse_foreign_files(Context& context, const std::vector<HbaChange>& change
 void write_shared_hba(Context& context, Tally& tally, const std::string& cluster_name, const model::Cluster& cluster,
                       const json::object& wanted) {
   if (!cluster.config || cluster.config->document == wanted || tally.only_says("PUT", "config")) return;
-  write_configuration(context, cluster_name, cluster, wanted);
+  client::write_configuration(context, cluster_name, cluster, wanted);
 }
 
 void write_own_hba(Tally& tally, const model::Cluster& cluster, const HbaChange& change, const HbaRequest& request) {
@@ -224,7 +224,7 @@ void write_own_hba(Tally& tally, const model::Cluster& cluster, const HbaChange&
   const auto sent = tally.send(member, {.method = "POST",
                                         .endpoint = "matriarch/hba",
                                         .body = tally.is_dry_run() ? "" : model::write_json(body),
-                                        .timeout = kForLogins});
+                                        .timeout = client::kForLogins});
   if (sent && (!*sent || (*sent)->status != 200))
     throw Failure{
         fmt::format("{}: {}\nThe lists before it are changed. The same command, with the line's text, does the rest",
@@ -233,7 +233,7 @@ void write_own_hba(Tally& tally, const model::Cluster& cluster, const HbaChange&
 
 void take_hba_back(Context& context, Tally& tally, const std::string& cluster_name, const model::Cluster& cluster,
                    const json::object& written, const std::vector<HbaChange>& changes, const std::string& line) {
-  take_configuration_back(context, cluster_name, cluster, written);
+  client::take_configuration_back(context, cluster_name, cluster, written);
   for (HbaChange change : changes) {
     if (change.list.owner.empty()) continue;
     change.list.lines.insert(change.list.lines.begin() + static_cast<std::ptrdiff_t>(change.at),
@@ -251,20 +251,20 @@ int change_hba(Context& context, Tally& tally, const std::string& cluster_name, 
   for (const std::string& line : {request.line, request.before.value_or("")}) {
     if (has_secret(line)) sought.push_back(line);
   }
-  const ClusterHba before = gather_hba(context, *cluster, silent, sought);
-  ClusterHba after = before;
+  const client::ClusterHba before = client::gather_hba(context, *cluster, silent, sought);
+  client::ClusterHba after = before;
   const auto changes = plan_hba_changes(context, after, request);
-  const auto found = all_lock_outs(context, *cluster, before, after, request.adds() ? request.line : "");
+  const auto found = client::all_lock_outs(context, *cluster, before, after, request.adds() ? request.line : "");
   json::array places;
   for (const auto& change : changes) places.emplace_back(change.list.place());
   tally.details = {{"step", request.step},
                    {"changed", false},
                    {"lists", places},
-                   {"locks_out", tell_lock_outs(context, found)},
+                   {"locks_out", client::tell_lock_outs(context, found)},
                    {"unknown", json::value_from(silent)}};
   if (changes.empty() && !request.adds())
     throw Failure{fmt::format("there is no such line: see `{} hba list`", context.invocation())};
-  if (!request.allow_lock_out && std::ranges::any_of(found, &LockOut::is_certain)) {
+  if (!request.allow_lock_out && std::ranges::any_of(found, &client::LockOut::is_certain)) {
     fmt::print(context.streams().err,
                "Error: nothing was changed. First add a line that lets them in, or insist with --allow-lock-out\n");
     return 1;
@@ -273,7 +273,7 @@ int change_hba(Context& context, Tally& tally, const std::string& cluster_name, 
   if (!changes.empty() && !request.force && !tally.is_dry_run() && !context.prompt().confirm("Apply these changes?"))
     throw Failure{"nothing was changed"};
   tally.details["changed"] = !changes.empty();
-  const HbaTrial trial(
+  const client::HbaTrial trial(
       context, *cluster,
       request.adds() && !changes.empty() && !tally.is_dry_run() ? model::HbaLines{request.line} : model::HbaLines());
   write_shared_hba(context, tally, cluster_name, *cluster, after.shared);
@@ -289,7 +289,7 @@ int change_hba(Context& context, Tally& tally, const std::string& cluster_name, 
     context.out() << "Not changed: the line is there already\n";
   else if (!tally.is_dry_run())
     context.out() << "pg_hba changed; the members reload it now\n";
-  if (silent.empty() || hba_lists(before).back().owner.empty()) return 0;
+  if (silent.empty() || client::hba_lists(before).back().owner.empty()) return 0;
   fmt::print(context.streams().err,
              "Error: members have lines of their own, and not all were reached: run this again when they answer\n");
   return 1;

@@ -2,7 +2,7 @@
 #include <unistd.h>
 
 #include "ctl/asking/input.hpp"
-#include "ctl/operations/console.hpp"
+#include "ctl/console.hpp"
 #include "model/host_port.hpp"
 #include "model/json_text.hpp"
 #include "model/quantity.hpp"

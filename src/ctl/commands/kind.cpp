@@ -7,7 +7,7 @@
 #include "ctl/asking/durations.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/asking/local_zone.hpp"
-#include "ctl/operations/site_guard.hpp"
+#include "client/operations/site_guard.hpp"
 #include "ctl/showing/member_listing.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_fields.hpp"
@@ -116,12 +116,12 @@ int run_demote_cluster(Context& context, Words words) {
   if (section.empty()) throw Failure{"At least --host, --port or --restore-command should be specified"};
   if (slot && !slot->empty()) section["primary_slot_name"] = *slot;
   const auto cluster_name = context.cluster_in(names);
-  SiteGuard guard(context, cluster_name, addresses_in(section));
-  auto other = SiteGuard::Other::kNotAsked;
+  client::SiteGuard guard(context, cluster_name, addresses_in(section));
+  auto other = client::SiteGuard::Other::kNotAsked;
   const auto make_patch = [&](const model::Cluster& cluster) {
     other = guard.check_demotion(section.contains("restore_command"));
-    if (other == SiteGuard::Other::kFollows) section["keep_timeline"] = cluster.newest_timeline().value;
-    if (other == SiteGuard::Other::kPromoted) {
+    if (other == client::SiteGuard::Other::kFollows) section["keep_timeline"] = cluster.newest_timeline().value;
+    if (other == client::SiteGuard::Other::kPromoted) {
       guard.tell_own_commits();
       section["may_discard"] = true;
     }
@@ -129,7 +129,7 @@ int run_demote_cluster(Context& context, Words words) {
   };
   return tally.carry_out(cluster_name, [&] {
     const int code = change_kind(context, tally, cluster_name, change, make_patch);
-    if (other == SiteGuard::Other::kFollows && !tally.is_dry_run()) guard.require_last_checkpoint();
+    if (other == client::SiteGuard::Other::kFollows && !tally.is_dry_run()) guard.require_last_checkpoint();
     if (!tally.is_dry_run()) tell_success(context, cluster_name, change);
     return code;
   });
@@ -148,7 +148,7 @@ int run_promote_cluster(Context& context, Words words) {
   const auto cluster_name = context.cluster_in(names);
   const auto make_patch = [&](const model::Cluster& cluster) {
     const json::object dynamic = cluster.configuration();
-    const std::string loss = SiteGuard(context, cluster_name, addresses_in(model::object_at(dynamic, "standby_cluster"))).loss_of_promotion();
+    const std::string loss = client::SiteGuard(context, cluster_name, addresses_in(model::object_at(dynamic, "standby_cluster"))).loss_of_promotion();
     if (!loss.empty() && !accepts_loss) throw Failure{loss + "\nNothing was changed. To promote this site all the same, add --accept-loss"};
     if (!loss.empty()) fmt::print(context.streams().err, "Warning: {}\n", loss);
     json::object patch{{"standby_cluster", nullptr}};

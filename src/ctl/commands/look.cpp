@@ -7,7 +7,7 @@
 
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/reaching/facts.hpp"
+#include "client/facts.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/asking/local_zone.hpp"
 #include "ctl/showing/member_listing.hpp"
@@ -64,7 +64,7 @@ json::object topology_document(const Context& context, const model::Cluster& clu
 // What a member says of its versions; null for what it does not say.
 json::object version_row(const std::string& name, const CallResult& answer) {
   const auto document = object_in(answer);
-  const auto said = read_answer(document, {});
+  const auto said = checks::read_answer(document, {});
   json::object row{{"name", name}, {"agent", nullptr}, {"agent_version", or_null(said.version)}, {"postgres_version", nullptr}, {"error", nullptr}};
   if (said.there) row["agent"] = said.is_matriarch ? "matriarch" : "patroni";
   else row["error"] = answer ? "the answer is not a status document" : answer.error().what;

@@ -2,12 +2,13 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include "client/drain.hpp"
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/asking/local_zone.hpp"
-#include "ctl/configuring/maintenance_note.hpp"
-#include "ctl/reaching/roles.hpp"
+#include "ctl/asking/maintenance_note.hpp"
+#include "client/roles.hpp"
 #include "ctl/tally.hpp"
 #include "settings/dynamic.hpp"
 
@@ -53,8 +54,8 @@ int set_maintenance(Context& context, Tally& tally, const std::string& cluster_n
     }
     require_matriarch(context, *member);
   }
-  const std::string body = json::serialize(maintenance_patch(*cluster, name, note));
-  for (const auto* member : leader_first(*cluster)) {
+  const std::string body = json::serialize(client::maintenance_patch(*cluster, name, note));
+  for (const auto* member : client::leader_first(*cluster)) {
     const auto sent = tally.send(*member, {.method = "PATCH", .endpoint = "config", .body = body, .timeout = 15s});
     if (!sent) return 0;
     if (!*sent) {

@@ -4,10 +4,11 @@
 
 #include <algorithm>
 
+#include "client/configuring/config_write.hpp"
+#include "client/drain.hpp"
+#include "client/roster.hpp"
+#include "ctl/asking/maintenance_note.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/configuring/config_write.hpp"
-#include "ctl/configuring/maintenance_note.hpp"
-#include "ctl/reaching/roster.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
@@ -17,7 +18,7 @@ namespace matriarch::ctl {
 namespace {
 
 Failure is_living(const model::MemberName& name, std::string_view sign) {
-  return {fmt::format(
+  return Failure{fmt::format(
       "{} is alive: {}. Run `matriarch leave` on its host, or first stop its service (in Kubernetes: delete its Pod)",
       name, sign)};
 }
@@ -75,7 +76,7 @@ void say_what_goes(Context& context, const model::Cluster& cluster, const model:
                context.invocation(), model::slot_name_of(name));
 }
 
-void require_done(const StoreAnswer<void>& done, std::string_view what) {
+void require_done(const client::StoreAnswer<void>& done, std::string_view what) {
   if (!done) throw Failure{fmt::format("{}: {}. The command can be given again", what, done.error())};
 }
 
@@ -84,8 +85,9 @@ void end_maintenance(Context& context, const std::string& cluster_name, const mo
   const auto cluster = context.read(cluster_name);
   boost::json::object document = cluster->configuration();
   if (!model::object_at(model::object_at(document, "matriarch"), "maintenance").contains(name.text)) return;
-  model::merge_patch(document, maintenance_patch(*cluster, name.text, std::nullopt));
-  const std::string failure = failure_of([&] { write_configuration(context, cluster_name, *cluster, document); });
+  model::merge_patch(document, client::maintenance_patch(*cluster, name.text, std::nullopt));
+  const std::string failure =
+      failure_of([&] { client::write_configuration(context, cluster_name, *cluster, document); });
   if (!failure.empty())
     fmt::print(context.streams().err, "Warning: {}. End its maintenance: {} maintenance {} off\n", failure,
                context.invocation(), name);
@@ -110,7 +112,7 @@ void remove_member(Context& context, Tally& tally, const std::string& cluster_na
     const model::RosterEntry unlisted{.last_seen = context.wall_now()};
     now.roster.entries.try_emplace(name, unlisted).first->second.state = model::RosterEntry::State::kRemoved;
   };
-  require_done(change_roster(context, cluster_name, strike), "its row and slot could not be removed");
+  require_done(client::change_roster(context, cluster_name, strike), "its row and slot could not be removed");
   end_maintenance(context, cluster_name, name);
   fmt::print(context.out(), "{} was removed from {}\n", name, cluster_name);
   fmt::print(context.progress(),
@@ -122,8 +124,9 @@ void allow_member(Context& context, Tally& tally, const std::string& cluster_nam
   if (!context.read(cluster_name)->roster.has_removed(name))
     throw Failure{fmt::format("{} is no removed member of {}", name, cluster_name)};
   if (tally.only_says("PUT", std::string(store::layout::kRoster))) return;
-  require_done(change_roster(context, cluster_name, [&](model::Cluster& now) { now.roster.entries.erase(name); }),
-               "the list of members could not be written");
+  require_done(
+      client::change_roster(context, cluster_name, [&](model::Cluster& now) { now.roster.entries.erase(name); }),
+      "the list of members could not be written");
   fmt::print(context.out(), "{} may come back: {}start its service\n", name,
              context.settings().uses_embedded_store() ? "move its consensus directory away, and " : "");
 }

@@ -1,7 +1,7 @@
 // operation: shows the long operation of the cluster, follows it, stops it and lets it go on.
 #include "checks/operation.hpp"
 #include "checks/advice.hpp"
-#include "ctl/operations/console.hpp"
+#include "ctl/console.hpp"
 #include "model/json_fields.hpp"
 #include "operations/driver/desk.hpp"
 #include "operations/tables/manual.hpp"

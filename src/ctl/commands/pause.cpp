@@ -7,9 +7,9 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/asking/local_zone.hpp"
-#include "ctl/configuring/maintenance_note.hpp"
-#include "ctl/reaching/facts.hpp"
-#include "ctl/reaching/roles.hpp"
+#include "ctl/asking/maintenance_note.hpp"
+#include "client/facts.hpp"
+#include "client/roles.hpp"
 #include "ctl/tally.hpp"
 #include "model/held.hpp"
 #include "model/member_view.hpp"
@@ -69,7 +69,7 @@ struct ChangeOfPause {
 
 // The only primary has the cluster's newest writes.
 void spare_promoted_member(Context& context, const std::string& cluster_name) {
-  const std::string promoted = checks::primary_without_key(gather(context, cluster_name, kProbe));
+  const std::string promoted = checks::primary_without_key(client::gather(context, cluster_name, kProbe));
   if (promoted.empty()) return;
   throw Failure{fmt::format("{0} runs as a primary without the leader key. After the pause its agent stops it, and what was written there may be deleted.\n"
                             "To keep it, first run `{1} failover --candidate {0}`. To give it up, add --force", promoted, context.invocation())};
@@ -84,7 +84,7 @@ int set_pause(Context& context, Tally& tally, const std::string& cluster_name, c
   }
   if (!paused && !cluster->leader && !wanted.force) spare_promoted_member(context, cluster_name);
   const std::string body = change(*cluster, paused, wanted.note);
-  for (const auto* member : leader_first(*cluster)) {
+  for (const auto* member : client::leader_first(*cluster)) {
     const auto sent = tally.send(*member, {.method = "PATCH", .endpoint = "config", .body = body, .timeout = 15s});
     if (!sent) return 0;
     const auto& answer = *sent;

@@ -11,20 +11,20 @@
 #include "ctl/asking/input.hpp"
 #include "ctl/asking/local_zone.hpp"
 #include "ctl/showing/output.hpp"
-#include "ctl/reaching/roles.hpp"
-#include "ctl/reaching/statements.hpp"
+#include "client/roles.hpp"
+#include "client/statements.hpp"
 #include "ctl/showing/watch.hpp"
 #include "model/member_view.hpp"
 
 namespace matriarch::ctl {
 namespace {
 
-using At = StatementFailure::At;
+using At = client::StatementFailure::At;
 
 struct Question {
   std::string sql;
   std::optional<std::string> role, member;
-  RoleFilter filter = RoleFilter::kLeader;
+  client::RoleFilter filter = client::RoleFilter::kLeader;
   std::map<std::string, std::string> conninfo;  // without the member's address
   std::optional<Format> format;                 // nothing: a name that nobody knows, which prints nothing
   std::string delimiter = "\t";
@@ -46,11 +46,11 @@ std::string text_of(Context& context, const std::string& file) {
 }
 
 // A member that answers; of a role the first one does, unless the tool speaks for Patroni's, which tries one alone.
-std::expected<StatementAnswer, StatementFailure> ask(Context& context, const std::string& cluster_name, const Question& question) {
+std::expected<client::StatementAnswer, client::StatementFailure> ask(Context& context, const std::string& cluster_name, const Question& question) {
   const auto cluster = context.read(cluster_name);
   const auto views = model::describe_members(*cluster);
-  const auto chosen = members_with(*cluster, question.filter);
-  StatementFailure failure{.what = question.nobody()};
+  const auto chosen = client::members_with(*cluster, question.filter);
+  client::StatementFailure failure{.what = question.nobody()};
   for (const auto& view : views) {
     const bool fits = question.member ? view.member->name.text == *question.member : std::find(chosen.begin(), chosen.end(), view.member) != chosen.end();
     if (!fits || !view.address) continue;
@@ -73,7 +73,7 @@ std::expected<StatementAnswer, StatementFailure> ask(Context& context, const std
 }
 
 // Patroni prints a failure as a row, and goes on as if nothing had happened.
-Records as_row(const Context& context, const StatementFailure& failure, bool is_table) {
+Records as_row(const Context& context, const client::StatementFailure& failure, bool is_table) {
   const std::string word = failure.sqlstate.empty() ? failure.what + " " : failure.sqlstate;  // a blank for libpq's last line end
   const std::string what = failure.at == At::kChoice ? failure.what : "ERROR, SQLSTATE: " + word;
   Records records;
@@ -82,7 +82,7 @@ Records as_row(const Context& context, const StatementFailure& failure, bool is_
   return records;
 }
 
-int show_failure(Context& context, const Question& question, const StatementFailure& failure) {
+int show_failure(Context& context, const Question& question, const client::StatementFailure& failure) {
   if (context.strict() || context.answers_in_json()) {
     throw Failure{failure.sqlstate.empty() ? failure.what : fmt::format("{} (SQLSTATE {})", failure.what, failure.sqlstate)};
   }
@@ -137,8 +137,8 @@ int run_query(Context& context, Words words) {
   if (question.role && question.member) throw Failure{"--role and --member are mutually exclusive options"};
   if (command && file) throw Failure{"--file and --command are mutually exclusive options"};
   if (!command && !file) throw Failure{"You need to specify either --command or --file"};
-  const auto filter = parse_role(question.role.value_or("leader"));
-  if (!filter) arguments.fail_choice("'--role' / '-r'", *question.role, kRoleChoices);
+  const auto filter = client::parse_role(question.role.value_or("leader"));
+  if (!filter) arguments.fail_choice("'--role' / '-r'", *question.role, client::kRoleChoices);
   question.filter = *filter;
   question.format = context.answers_in_json() ? Format::kJson : format ? parse_format(*format) : Format::kTsv;
   if (context.answers_in_json() && asks_password) arguments.fail("With --json nothing is asked: give the password in PGPASSWORD or a password file");

@@ -9,9 +9,9 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/asking/durations.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/reaching/member_events.hpp"
+#include "client/member_events.hpp"
 #include "ctl/showing/output.hpp"
-#include "ctl/reaching/selection.hpp"
+#include "ctl/asking/selection.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
@@ -54,7 +54,7 @@ Rebuild look_at(Context& context, const Member& member) {
 std::optional<std::vector<MemberEvent>> events_of(Context& context, const Member& member, std::uint64_t after) {
   const auto answer = context.call({.api_url = member.api_url, .endpoint = fmt::format("matriarch/events?after={}", after)});
   if (!answer || answer->status != 200) return std::nullopt;
-  return read_events(answer->body, member.name.text);
+  return client::read_events(answer->body, member.name.text);
 }
 
 // Follows the copies of members. How one went is an event of its member: the old data may serve again after a copy that failed.
@@ -137,7 +137,7 @@ bool reinitialize(Context& context, Tally& tally, const Member& member, bool fro
 
 int reinitialize_members(Context& context, Tally& tally, const std::string& cluster_name, Selection selection, const ReinitOptions& options) {
   const auto cluster = context.read(cluster_name);
-  if (model::modes_of(*cluster).standby_cluster) selection.role = RoleFilter::kAny;
+  if (model::modes_of(*cluster).standby_cluster) selection.role = client::RoleFilter::kAny;
   const auto members = select_members(context, *cluster, cluster_name, selection);
   if (!members.empty() && context.strict())
     fmt::print(context.out(), "Unless it comes from the backup, the copy has the primary's postgresql*.conf, and its files that the member lacks. The member's pg_hba.conf and other files stay.\n");
@@ -158,7 +158,7 @@ int reinitialize_members(Context& context, Tally& tally, const std::string& clus
 }  // namespace
 
 int run_reinit(Context& context, Words words) {
-  Selection selection{.action = "reinitialize", .role = RoleFilter::kReplica, .role_name = "replica", .ask_for_name = true};
+  Selection selection{.action = "reinitialize", .role = client::RoleFilter::kReplica, .role_name = "replica", .ask_for_name = true};
   ReinitOptions options;
   bool ends_at_once = false;
   std::optional<std::string> timeout_text;

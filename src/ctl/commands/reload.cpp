@@ -4,8 +4,8 @@
 
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/reaching/member_events.hpp"
-#include "ctl/reaching/selection.hpp"
+#include "client/member_events.hpp"
+#include "ctl/asking/selection.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_fields.hpp"
 #include "model/member_view.hpp"
@@ -24,7 +24,7 @@ int reload_members(Context& context, Tally& tally, const std::string& cluster_na
     if (context.strict() && !tally.is_dry_run()) watched.members[member->name] = *member;
   }
   std::map<std::string, std::uint64_t> seen;
-  fetch_events(context, watched, seen);
+  client::fetch_events(context, watched, seen);
   bool is_login_refused = false;
   for (const auto* member : members) {
     const auto sent = tally.send(*member, {.method = "POST", .endpoint = "reload"});
@@ -38,7 +38,7 @@ int reload_members(Context& context, Tally& tally, const std::string& cluster_na
   if (is_login_refused && context.strict() && !context.answers_in_json())
     fmt::print(context.streams().err, "If the files have a new restapi.authentication, the agents know only the old: reload the service on each host, "
                                       "with systemctl. `{} rotate-secrets` changes that password without this trouble\n", context.invocation());
-  for (const auto& event : fetch_events(context, watched, seen)) {
+  for (const auto& event : client::fetch_events(context, watched, seen)) {
     const bool is_refused = event.kind == "reload_refused";
     if (!is_refused && event.kind != "reload_incomplete") continue;
     const std::string reason = model::text_at(event.details, "reason");

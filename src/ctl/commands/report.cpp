@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <sstream>
 
+#include "client/history_sources.hpp"
 #include "ctl/asking/arguments.hpp"
 #include "ctl/asking/local_zone.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/reaching/history_sources.hpp"
 #include "ctl/showing/report_archive.hpp"
 #include "host/files.hpp"
 #include "host/node_card.hpp"
@@ -59,7 +59,7 @@ void report_command(Context& context, ReportArchive& archive, const std::string&
 }
 
 // Learns the secrets of earlier versions too: a log may be older than the last change of a password.
-void report_configuration(Context& context, ReportArchive& archive, const HistorySources& sources) {
+void report_configuration(Context& context, ReportArchive& archive, const client::HistorySources& sources) {
   const auto local = context.local_configuration().raw;
   archive.redaction.learn(local);
   boost::json::value dynamic;
@@ -137,9 +137,9 @@ void report_logs(const model::Settings& node, const model::Cluster& cluster, Rep
 }
 
 void report_cluster(Context& context, ReportArchive& archive, const std::string& name) {
-  HistorySources sources;
-  const bool has_store =
-      try_part(archive, "members", [&] { sources = find_history(context, name); }) && sources.store_error.empty();
+  client::HistorySources sources;
+  const bool has_store = try_part(archive, "members", [&] { sources = client::find_history(context, name); }) &&
+                         sources.store_error.empty();
   if (!sources.store_error.empty()) archive.note_missing("the store", sources.store_error);
   report_configuration(context, archive, sources);
   report_command(context, archive, "status.txt", {"status", name});

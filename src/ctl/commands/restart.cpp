@@ -11,8 +11,8 @@
 #include "ctl/failure.hpp"
 #include "ctl/asking/interrupt.hpp"
 #include "ctl/asking/schedule_time.hpp"
-#include "ctl/reaching/facts.hpp"
-#include "ctl/reaching/selection.hpp"
+#include "client/facts.hpp"
+#include "ctl/asking/selection.hpp"
 #include "ctl/showing/member_listing.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_fields.hpp"
@@ -104,7 +104,7 @@ void await_writes(Context& context, const std::string& cluster_name, const Membe
     if (!now->leader_member()) continue;
     if (!now->is_led_by(primary.name)) throw Failure{fmt::format("{} was restarted, but {} leads now", primary.name, now->leader->name)};
     const auto answer = context.call({.api_url = primary.api_url, .endpoint = "patroni", .timeout = kProbe});
-    if (takes_writes(*now, read_answer(object_in(answer), {}))) return;
+    if (takes_writes(*now, checks::read_answer(object_in(answer), {}))) return;
   }
   throw Failure{fmt::format("{} was restarted, but takes no writes yet; `status` says why", primary.name), 4};
 }
@@ -160,14 +160,14 @@ std::vector<const Member*> narrowed(std::vector<const Member*> members, const Re
 void refuse_start_beside_primary(Context& context, const model::Cluster& cluster, const std::string& cluster_name, const std::vector<const Member*>& members) {
   const bool has_last_leader = std::ranges::any_of(members, [&](const Member* member) { return member->name == cluster.sync.leader; });
   if (cluster.leader || !has_last_leader || !model::modes_of(cluster).paused) return;
-  const std::string promoted = checks::primary_without_key(gather(context, cluster_name, kProbe));
+  const std::string promoted = checks::primary_without_key(client::gather(context, cluster_name, kProbe));
   if (promoted.empty()) return;
   throw Failure{fmt::format("{0} would start as a second primary beside {1}. First run `{2} failover --candidate {1}`, or stop PostgreSQL on {1}",
                             cluster.sync.leader, promoted, context.invocation())};
 }
 
 void require_that_all_would_start(Context& context, const std::string& cluster_name, const std::vector<const Member*>& members) {
-  const Facts facts = gather(context, cluster_name, kProbe);
+  const Facts facts = client::gather(context, cluster_name, kProbe);
   for (const Member* member : members) {
     const MemberFacts* seen = facts.find(member->name.text);
     const std::string why = seen && seen->live.state == "running" ? checks::why_would_not_start(seen->name, seen->live) : "";

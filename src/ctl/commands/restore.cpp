@@ -1,8 +1,8 @@
 // restore: to a point in time, beside the cluster or in its place.
 #include <filesystem>
 
-#include "ctl/operations/console.hpp"
-#include "ctl/operations/target_options.hpp"
+#include "ctl/asking/target_options.hpp"
+#include "ctl/console.hpp"
 #include "operations/tables/kinds.hpp"
 
 namespace matriarch::ctl {

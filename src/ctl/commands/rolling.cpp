@@ -1,5 +1,5 @@
 // rolling-restart and upgrade-minor.
-#include "ctl/operations/console.hpp"
+#include "ctl/console.hpp"
 #include "ctl/showing/handover_warnings.hpp"
 #include "model/timestamp.hpp"
 #include "operations/tables/kinds.hpp"
@@ -28,7 +28,7 @@ int run_rolling(Context& context, Words words, const std::string& summary, bool 
   return tally.carry_out(cluster, [&] {
     Console console(context, cluster);
     console.require_free_lane();
-    const Facts facts = gather(context, cluster, kProbe);
+    const Facts facts = client::gather(context, cluster, kProbe);
     refuse_loss_of(warn_of_unkept_slots(context, facts));
     if (facts.members.size() > 1) tell_unlogged_tables(context, facts.cluster);
     const bool is_sure =

@@ -1,9 +1,9 @@
 // rotate-password: new passwords for the cluster's own database users.
 #include "ctl/asking/durations.hpp"
 #include "ctl/asking/input.hpp"
-#include "ctl/operations/console.hpp"
+#include "ctl/console.hpp"
 #include "host/pod.hpp"
-#include "setup/passwords.hpp"
+#include "node_files/passwords.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -41,7 +41,7 @@ int rotate_passwords(Context& context, Tally& tally, const std::string& cluster,
 
 std::string read_new_password(Context& context, const std::string& path) {
   std::string password = read_password(path, context.streams().in);
-  if (!setup::is_fit_password(password))
+  if (!node_files::is_fit_password(password))
     throw Failure{path + ": a password is one line of 1 to 99 printable ASCII characters"};
   return password;
 }

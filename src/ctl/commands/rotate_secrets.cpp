@@ -2,10 +2,10 @@
 #include <algorithm>
 
 #include "ctl/asking/durations.hpp"
-#include "ctl/operations/console.hpp"
-#include "ctl/routing/router_setup.hpp"
+#include "ctl/console.hpp"
 #include "host/pod.hpp"
 #include "operations/tables/next.hpp"
+#include "routers/setup/router_setup.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -15,7 +15,7 @@ namespace {
 // REQUIRES: every member is there, as the operation's check demands.
 void forget_lost_routers(Context& context, const operations::Renewal& renewal) {
   const auto view = context.read(context.cluster_name({}));
-  Changes changes(context, false);
+  client::Changes changes(context, false);
   for (const model::Router& router : model::routers_in(view->configuration())) {
     const bool is_cut_off = renewal.only_finishes && std::ranges::contains(renewal.without, router.name);
     const bool is_orphan =
@@ -24,9 +24,10 @@ void forget_lost_routers(Context& context, const operations::Renewal& renewal) {
     context.progress() << (is_cut_off ? fmt::format("{} is cut off:\n", router.title())
                                       : fmt::format("{} ran beside {}, which is no member any more:\n", router.title(),
                                                     router.beside));
-    RouteOptions removal{.words = {std::string(to_text(router.kind))}, .name = router.host_name(), .removes = true};
+    routers::RouteOptions removal{
+        .words = {std::string(to_text(router.kind))}, .name = router.host_name(), .removes = true};
     if (router.is_pooler()) removal.pool = to_text(router.pool);
-    route_by_service(context, removal, changes);
+    routers::route_by_service(context, removal, changes);
   }
 }
 

@@ -1,32 +1,28 @@
 // route: a way in that follows the primary, set up on this host. Run again, it changes only what is missing.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
+#include <cstring>
+#include <filesystem>
 
-#include <algorithm>
+#include <unistd.h>
 
+#include "client/facts.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/nodes/new_node.hpp"
-#include "ctl/reaching/facts.hpp"
-#include "ctl/routing/router_setup.hpp"
 #include "ctl/showing/ways_in.hpp"
 #include "host/addresses.hpp"
-#include "host/files.hpp"
-#include "host/node_service.hpp"
 #include "host/pod.hpp"
-#include "host/systemd.hpp"
-#include "host/virtual_ip.hpp"
-#include "model/json_fields.hpp"
-#include "model/member_view.hpp"
 #include "model/routers.hpp"
 #include "routers/files.hpp"
-#include "setup/yaml_edit.hpp"
-#include "system/file.hpp"
+#include "routers/setup/router_setup.hpp"
+#include "setup/virtual_ip.hpp"
+#include "system/find_program.hpp"
 
 namespace matriarch::ctl {
 namespace {
 
-RouteOptions read_route_options(Context& context, Words words) {
-  RouteOptions options;
+routers::RouteOptions read_route_options(Context& context, Words words) {
+  routers::RouteOptions options;
   Arguments arguments(
       context, "[pgbouncer | haproxy | direct | vip ADDRESS | console [COMMAND]]",
       "Set up a way in that follows the primary, on this host. Without one, list the ways in. `console` "
@@ -104,7 +100,7 @@ RouteOptions read_route_options(Context& context, Words words) {
 
 int list_ways_in(Context& context) {
   const std::string cluster = context.cluster_name(std::nullopt);
-  const Facts facts = gather(context, cluster, kProbe);
+  const Facts facts = client::gather(context, cluster, kProbe);
   if (!facts.store_answered())
     throw Failure{fmt::format("{} does not answer: {}", facts.store_kind, facts.store_error), 3};
   context.out() << ways_in_text(facts);
@@ -115,114 +111,77 @@ int list_ways_in(Context& context) {
   return 0;
 }
 
-// ---- the virtual IP ------------------------------------------------------------------------------------------------
-
-std::string without_prefix(const std::string& address) {
-  return address.substr(0, address.find('/'));
-}
-
-// The virtual IP of each other member that may lead; empty for one without.
-std::map<std::string, std::string> virtual_ips_of_others(Context& context, const std::string& cluster) {
-  std::map<std::string, std::string> all;
-  for (const MemberFacts& member : gather(context, cluster, std::chrono::seconds(3)).members) {
-    const auto& address = member.live.inventory.virtual_ip;
-    if (member.name != context.settings().name.text && address) all[member.name] = without_prefix(*address);
+// This process becomes psql, in the console of this host's PgBouncer. With a command, psql runs only that.
+// `pool` chooses among two; empty: the first.
+// It asks no member, unless this host has the PgBouncers of several clusters: it is needed most when they are down.
+[[noreturn]] void open_console(Context& context, const std::string& pool, const std::string& command) {
+  namespace fs = std::filesystem;
+  std::vector<fs::path> sockets;
+  std::string way;
+  for (const std::string& one : {"pgbouncer_" + pool, std::string("pgbouncer"), std::string("pgbouncer_transaction")}) {
+    if (!sockets.empty()) break;
+    way = one;
+    std::error_code none;
+    for (const auto& directory : fs::directory_iterator("/run", none)) {
+      const std::string name = directory.path().filename();
+      if (!name.starts_with("matriarch-") || !name.ends_with("-" + way)) continue;
+      for (const auto& file : fs::directory_iterator(directory, none)) {
+        if (file.is_socket(none)) sockets.push_back(file);
+      }
+    }
   }
-  return all;
-}
-
-// Members in one network must have the same virtual IP, and nobody but the leader may be using it.
-void check_new_virtual_ip(const boost::json::object& wanted, const std::map<std::string, std::string>& others,
-                          const model::Cluster& view) {
-  const std::string host = without_prefix(model::text_at(wanted, "address"));
-  bool is_leaders = false;
-  for (const auto& [name, its] : others) {
-    is_leaders = is_leaders || (its == host && view.is_led_by(model::MemberName(name)));
-    if (!its.empty() && its != host && host::place_virtual_ip(its))
-      throw Failure{fmt::format("{} has the virtual IP {} in this network: take the same", name, its)};
+  if (sockets.size() > 1) {
+    context.load();
+    client::Changes nothing(context, true);
+    const routers::RouterService service(context, nothing, context.cluster_name(std::nullopt), way);
+    std::erase_if(sockets, [&](const fs::path& one) { return one.parent_path() != service.run_directory(); });
   }
-  if (!is_leaders) must(host::require_unused(wanted));
-}
-
-// The drop-in is written last and removed last, so that a command which was broken off still knows of the restart.
-std::string route_by_virtual_ip(Context& context, const RouteOptions& options, Changes& changes) {
-  const std::string cluster = context.cluster_name(std::nullopt);
-  const host::Files files(cluster);
-  if (!system::exists(files.configuration)) {
-    throw Failure{
-        fmt::format("{} does not exist: this is for nodes of `create` and `join`. For others see "
-                    "/usr/share/doc/matriarch/routing.md, \"A virtual IP\"",
-                    files.configuration)};
-  }
-  context.load(files.configuration);
-  if (context.settings().postgresql.data_dir.empty()) throw Failure{"a witness never leads, and needs no virtual IP"};
-  boost::json::object wanted;
-  if (!options.removes) wanted = must(host::place_virtual_ip(options.words[1], options.interface.value_or("")));
-  const std::string address = model::text_at(wanted, "address");
-  std::string host = without_prefix(address);
-  const auto has = model::object_at(model::object_at(context.local_configuration().raw, "matriarch"), "vip");
-  const bool lacks_rights = !options.removes && must(host::runs_with_network_rights(cluster)) == false;
-  if (has == wanted && host::has_virtual_ip_drop_in(cluster) != options.removes && !lacks_rights) return host;
-  if (!options.removes && !has.empty() && model::text_at(has, "address") != address)
-    throw Failure{
-        fmt::format("this node has {} already: take that away first, with --remove", model::text_at(has, "address"))};
-  const auto view = context.read(cluster);
-  for (const auto& member : routers::routed_members(*view, cluster).members) {
-    if (member.postgres.host == host) throw Failure{fmt::format("{} is the address of {}", host, member.name)};
-  }
-  const auto others = virtual_ips_of_others(context, cluster);
-  if (!options.removes && has.empty()) check_new_virtual_ip(wanted, others, *view);
-  if (model::modes_of(*view).paused)
-    throw Failure{"the cluster is paused, and this restarts the node: resume it first"};
-
-  if (has != wanted) {
-    changes.make("write matriarch.vip in " + files.configuration, [&] {
-      const auto before =
-          system::read_file(files.configuration, 1 << 20).transform_error(&system::SystemError::message);
-      const auto text = setup::with_own_section(must(before), "vip", wanted);
-      if (!text) throw Failure{fmt::format("matriarch.vip cannot be changed line by line in {}", files.configuration)};
-      must(host::write_for_service(files.configuration, *text));
-      context.load(files.configuration);
-    });
-  }
-  if (!options.removes && !context.settings().authority_keyfile.empty())
-    changes.make("renew the certificate, with that address", [&] { renew_certificates(context, {}); });
-  const bool leads = view->is_led_by(context.settings().name);
-  changes.make(fmt::format("restart {}{}", host::service_of(cluster), leads ? ", which hands the primary over" : ""),
-               [&] {
-                 must(host::set_virtual_ip_drop_in(cluster, !options.removes));
-                 must(host::reload_units());
-                 must(host::systemctl({"restart", host::service_of(cluster)}));
-                 NewNode(context, cluster, {.name = context.settings().name.text}).follow(streams_or_leads);
-               });
-  Words left;
-  for (const auto& [name, its] : others) {
-    if (its.empty() != options.removes) left.push_back(name);
-  }
-  std::ranges::stable_partition(left,
-                                [&](const std::string& name) { return !view->is_led_by(model::MemberName(name)); });
-  if (!left.empty()) fmt::print(context.out(), "Run the same on {}.\n", fmt::join(left, ", then on "));
-  return left.empty() ? host : "";
+  if (sockets.empty()) throw Failure{"no PgBouncer of `route` runs on this host: systemctl status 'matriarch-*'"};
+  if (!system::find_program("psql")) throw Failure{"this needs psql: install the package postgresql-client"};
+  const fs::path& socket = sockets.front();
+  Words line{"runuser",
+             "-u",
+             routers::kRouterUser,
+             "--",
+             "env",
+             "-C",
+             "/",
+             "PSQL_HISTORY=/dev/null",
+             "psql",
+             "-X",
+             "-h",
+             socket.parent_path(),
+             "-p",
+             socket.extension().string().substr(1),
+             "-U",
+             "pgbouncer",
+             "pgbouncer"};
+  if (!command.empty()) line.insert(line.end(), {"-c", command});
+  std::vector<char*> argv;
+  for (std::string& word : line) argv.push_back(word.data());
+  argv.push_back(nullptr);
+  ::execvp(argv.front(), argv.data());
+  throw Failure{fmt::format("runuser: {}", std::strerror(errno))};
 }
 
 }  // namespace
 
 int run_route(Context& context, Words words) {
-  const RouteOptions options = read_route_options(context, std::move(words));
+  const routers::RouteOptions options = read_route_options(context, std::move(words));
   const bool is_of_chart = host::is_pod_of_chart(context.environment());
   if (is_of_chart && !options.words.empty() && (options.way() != "pgbouncer" || !options.name))
     throw Failure{
         "in a Pod of the chart the ways in are its Services. For PgBouncer, set pooler.replicas in the values"};
-  if (!options.words.empty() && !is_of_chart) require_root(context.command());
+  if (!options.words.empty() && !is_of_chart) context.require_root();
   if (options.way() == "console")
     open_console(context, options.pool.value_or(""), options.words.size() > 1 ? options.words[1] : "");
   context.load();
   if (options.words.empty()) return list_ways_in(context);
-  Changes changes(context, context.is_dry_run());
+  client::Changes changes(context, context.is_dry_run());
   std::string way, more;
   if (options.way() != "vip") {
-    std::tie(way, more) = route_by_service(context, options, changes);
-  } else if (const std::string host = route_by_virtual_ip(context, options, changes); !host.empty()) {
+    std::tie(way, more) = routers::route_by_service(context, options, changes);
+  } else if (const std::string host = setup::route_by_virtual_ip(context, options, changes); !host.empty()) {
     way = "host=" + host;
   }
   if (changes.all().empty()) fmt::print(context.out(), "Nothing to change.\n");

@@ -1,8 +1,8 @@
 // site move, follow and forget: a cluster and its other site.
+#include "client/configuring/config_write.hpp"
+#include "client/operations/site_guard.hpp"
 #include "ctl/asking/interrupt.hpp"
-#include "ctl/configuring/config_write.hpp"
-#include "ctl/operations/console.hpp"
-#include "ctl/operations/site_guard.hpp"
+#include "ctl/console.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "operations/tables/site_pair.hpp"
@@ -138,7 +138,7 @@ int run_site_forget(Context& context, Words words) {
     if (!other.exists()) return console.say("This cluster has no other site."), 0;
     if (other.closed != model::Closed::kNo)
       throw Failure{"this site is closed, and would open: first `site follow`, or `promote-cluster`"};
-    if (!model::site_leads(cluster->configuration()) && !is_forgotten_by(context, other))
+    if (!model::site_leads(cluster->configuration()) && !client::is_forgotten_by(context, other))
       throw Failure{
           "the other site could not learn of a later promotion here. Run this there first, or, if that site is lost, "
           "`promote-cluster` here"};
@@ -147,7 +147,7 @@ int run_site_forget(Context& context, Words words) {
         "there.");
     if (context.is_dry_run()) return 0;
     if (!force && !context.prompt().confirm("Forget the other site?")) throw Aborted{};
-    write_configuration(context, name, *cluster, operations::without_other_site(cluster->configuration()));
+    client::write_configuration(context, name, *cluster, operations::without_other_site(cluster->configuration()));
     console.say(
         "The other site is forgotten. Its hosts have this cluster's secrets: `{matriarch} rotate-secrets` renews "
         "them.");

@@ -7,7 +7,8 @@
 #include "ctl/asking/arguments.hpp"
 #include "ctl/asking/durations.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/reaching/member_events.hpp"
+#include "client/member_events.hpp"
+#include "ctl/showing/event_story.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/screen.hpp"
 #include "ctl/showing/status_report.hpp"
@@ -73,7 +74,7 @@ int run_status(Context& context, Words words) {
   watch.repeat(context, true, [&] {
     worst = 0;
     for (const auto& name : names) {
-      const auto facts = gather(context, name, timeout);
+      const auto facts = client::gather(context, name, timeout);
       if (facts.store_answered()) context.check_known(name, facts.cluster);
       const auto judgement = judge(facts, context.program_in_advice());
       worst = std::max(worst, exit_code(judgement.verdict));

@@ -8,10 +8,10 @@
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/ctl.hpp"
-#include "ctl/reaching/facts.hpp"
+#include "client/facts.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/reaching/history_sources.hpp"
-#include "ctl/reaching/roster.hpp"
+#include "client/history_sources.hpp"
+#include "client/roster.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_fields.hpp"
 #include "model/store_status.hpp"
@@ -22,7 +22,7 @@ namespace matriarch::ctl {
 namespace {
 
 template <typename T>
-T answer_of(StoreAnswer<T> answer) {
+T answer_of(client::StoreAnswer<T> answer) {
   if (!answer) throw Failure{answer.error()};
   if constexpr (!std::is_void_v<T>) return std::move(*answer);
 }
@@ -55,7 +55,7 @@ bool is_sound(const boost::json::value& document) {
 // Only their APIs are noted. Their servers are taken to be on the same hosts, with the port of this one.
 model::Cluster members_with_servers(Context& context) {
   const model::HostPort& own = context.settings().postgresql.connect_address;
-  model::Cluster cluster = members_noted_here(context);
+  model::Cluster cluster = client::members_noted_here(context);
   for (auto& [name, member] : cluster.members) {
     const auto api = net::parse_http_url(member.api_url, 0);
     if (api && api->host != own.host) member.conn_url = model::postgres_url(api->host, std::to_string(own.port), "postgres");
@@ -64,9 +64,9 @@ model::Cluster members_with_servers(Context& context) {
 }
 
 // Of the store's other members, and of their agents: in failsafe mode or a pause, a primary serves without any store.
-std::string objection_to_recovery(Context& context, const StoreOperations& store) {
+std::string objection_to_recovery(Context& context, const client::StoreOperations& store) {
   if (std::string objection = answer_of(store.objection_to_recovery()); !objection.empty()) return "the majority is not lost: " + objection;
-  const Facts facts = ask_without_store(context, context.cluster_name({}), members_with_servers(context), kProbe);
+  const Facts facts = client::ask_without_store(context, context.cluster_name({}), members_with_servers(context), kProbe);
   const std::string rival = checks::sign_of_another_primary(facts, context.settings().name.text);
   if (!rival.empty()) return rival + ": mend the network, or first stop its service and its PostgreSQL";
   // Their stores run, and would elect a primary of their own once they reach each other.
@@ -83,7 +83,7 @@ std::string objection_to_recovery(Context& context, const StoreOperations& store
 }
 
 // Its service cannot be stopped by hand. The next start asks the other members again, and recovers.
-void recover_in_pod(Context& context, const StoreOperations& store, bool force, bool risks_two_primaries) {
+void recover_in_pod(Context& context, const client::StoreOperations& store, bool force, bool risks_two_primaries) {
   const auto status = model::decode<model::StoreStatus>(answer_of(store.status()));
   if (status.has_leader || (status.leader_seen && !risks_two_primaries)) throw Failure{"the majority is not lost: the store has a leader. Nothing was changed"};
   const std::string name = context.settings().name.text;
@@ -139,9 +139,9 @@ int run_store_remove(Context& context, Words words) {
     const auto members = context.store_members().value_or(StoreMembers());
     const auto* known = members.find(member);
     const bool is_this_node = known != nullptr && known->name == context.settings().name.text;
-    if (is_this_node) mark_as_removed(context, known->name);  // afterwards it reaches the store no more
+    if (is_this_node) client::mark_as_removed(context, known->name);  // afterwards it reaches the store no more
     answer_of(store.remove(member));
-    if (known != nullptr && !is_this_node) mark_as_removed(context, known->name);
+    if (known != nullptr && !is_this_node) client::mark_as_removed(context, known->name);
     tally.details["member"] = member;
     fmt::print(context.out(), "{} was taken out of the store\n", member);
     return 0;

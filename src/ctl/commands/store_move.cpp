@@ -1,10 +1,10 @@
 // store move: takes the cluster to another store.
 #include "model/store_move.hpp"
-#include "ctl/nodes/new_node.hpp"
-#include "ctl/operations/console.hpp"
+#include "ctl/console.hpp"
 #include "model/json_fields.hpp"
 #include "settings/store_section.hpp"
 #include "settings/yaml.hpp"
+#include "setup/nodes/new_node.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -36,7 +36,7 @@ operations::Unwritten next_section(Context& context, const MoveOptions& options,
       throw Failure{fmt::format("the files have the new section already, with another `{}`: {}", std::string(key),
                                 has_begun ? "give --rollback, and begin again" : "change it there")};
   }
-  operations::Unwritten next{.secret = must(setup::make_password()),
+  operations::Unwritten next{.secret = must(node_files::make_password()),
                              .options = options.set,
                              .has_own_next_store = !own.other.empty(),
                              .allow_plain_http = options.allow_plain_http};

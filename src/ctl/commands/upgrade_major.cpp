@@ -1,5 +1,5 @@
 // upgrade-major: in place by pg_upgrade --link, standbys included.
-#include "ctl/operations/console.hpp"
+#include "ctl/console.hpp"
 #include "model/quantity.hpp"
 
 namespace matriarch::ctl {

@@ -6,7 +6,7 @@
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/asking/durations.hpp"
-#include "ctl/reaching/facts.hpp"
+#include "client/facts.hpp"
 #include "ctl/failure.hpp"
 #include "model/letter_case.hpp"
 #include "model/quantity.hpp"
@@ -76,7 +76,7 @@ void wait_for(Context& context, const Arguments& arguments, const std::string& c
   std::string missing;
   std::optional<std::chrono::steady_clock::time_point> since;
   for (auto wait = context.waiting(patience.timeout, 250ms); wait.again();) {
-    const auto facts = gather(context, cluster_name, kProbe);
+    const auto facts = client::gather(context, cluster_name, kProbe);
     const auto judgement = judge(facts, context.program_in_advice());
     seen = what_is_seen(facts, judgement);
     missing.clear();

@@ -8,9 +8,9 @@
 #include "checks/words.hpp"
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/reaching/facts.hpp"
+#include "client/facts.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/reaching/member_calls.hpp"
+#include "client/member_calls.hpp"
 #include "ctl/showing/status_report.hpp"
 #include "model/visible_text.hpp"
 
@@ -99,7 +99,7 @@ int run_what_if(Context& context, Words words) {
   arguments.rest(names).parse(std::move(words));
   const auto named = take_members(arguments, names);
   const auto cluster_name = context.cluster_in(names);
-  const auto facts = gather(context, cluster_name, kProbe);
+  const auto facts = client::gather(context, cluster_name, kProbe);
   if (!facts.store_answered()) throw Failure{fmt::format("{} does not answer: {}", facts.store_kind, facts.store_error), 3};
   const auto down = members_meant(facts, named);
   const Outlook outlook = without_members(facts, down);

@@ -8,8 +8,8 @@
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/reaching/facts.hpp"
-#include "ctl/reaching/member_events.hpp"
+#include "client/facts.hpp"
+#include "client/member_events.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/status_report.hpp"
 #include "model/json_fields.hpp"
@@ -64,7 +64,7 @@ std::string why_text(const std::string& name, const json::object& decisions, con
 // How the leader came to lead, with the time of each phase; empty if it does not remember.
 std::string promotion_text(Context& context, const model::Cluster& cluster, const model::Member& leader) {
   std::map<std::string, std::uint64_t> after;
-  auto events = fetch_events(context, cluster, after, 200);  // only the former primary knows why it left
+  auto events = client::fetch_events(context, cluster, after, 200);  // only the former primary knows why it left
   put_into_words(events);
   std::erase_if(events, [&](const auto& event) { return event.member != leader.name.text; });
   const auto last = std::find_if(events.rbegin(), events.rend(), [](const auto& event) { return event.kind == "promoted" || event.kind == "stepping_down"; });
@@ -83,10 +83,10 @@ std::shared_ptr<const model::Cluster> cluster_or_this_node(Context& context, con
   auto view = context.try_read(cluster_name);
   if (view) return *view;
   is_alone = true;
-  auto alone = std::make_shared<const model::Cluster>(only_this_node(context.settings()));
+  auto alone = std::make_shared<const model::Cluster>(client::only_this_node(context.settings()));
   const std::string why = fmt::format("cannot read cluster \"{}\" from {} ({})", cluster_name, context.store_kind(), view.error().what);
   if (alone->members.empty()) throw Failure{why};
-  fmt::print(context.streams().err, "{}\n{}", why, store_advice(context.store_members(), context.invocation()));
+  fmt::print(context.streams().err, "{}\n{}", why, client::store_advice(context.store_members(), context.invocation()));
   fmt::print(context.streams().err, "Only this node can be asked:\n");
   return alone;
 }
@@ -96,7 +96,7 @@ Facts membership_of(Context& context, const model::Cluster& cluster, const Words
   Facts facts{.at = context.wall_now(), .store_kind = std::string(model::to_text(context.settings().store_kind())), .cluster = cluster};
   std::vector<std::string> api_urls;
   for (const auto& [name, member] : cluster.members) api_urls.push_back(member.api_url);
-  gather_membership(context, facts, api_urls, kProbe);
+  client::gather_membership(context, facts, api_urls, kProbe);
   std::erase_if(facts.lost, [&](const auto& member) { return !names.empty() && std::ranges::find(names, member.name) == names.end(); });
   return facts;
 }
@@ -138,7 +138,7 @@ int run_why(Context& context, Words words) {
     rows.push_back({{"member", members[i]->name.text}, {"decisions", decisions}, {"status", own}});
     if (context.answers_in_json()) continue;
     if (context.asks_member() && own.contains("store")) facts.store_kind = model::text_at(model::object_at(own, "store"), "kind");
-    facts.members.push_back({.name = members[i]->name.text, .stored = *members[i], .live = read_answer(object_if_ok(answers[3 * i + 2]).value_or(json::object()), own)});
+    facts.members.push_back({.name = members[i]->name.text, .stored = *members[i], .live = checks::read_answer(object_if_ok(answers[3 * i + 2]).value_or(json::object()), own)});
     const bool is_ours = decisions.contains("current");
     context.out() << (is_ours ? why_text(members[i]->name.text, decisions, own, context.wall_now()) : patroni_text(members[i]->name.text, answers[3 * i + 2]));
     if (is_ours && cluster->leader && cluster->leader->name == members[i]->name) context.out() << promotion_text(context, *cluster, *members[i]);

@@ -22,7 +22,7 @@ int without_store(Context& context, const Facts& facts) {
   const std::string why = life.empty() ? fmt::format("{} does not answer: {}; without it nobody may lead", facts.store_kind, facts.store_error)
                                        : fmt::format("This host does not reach the store, but {}. Ask on another host", life);
   if (!store_is_there && !facts.somebody_answers()) throw Failure{why, 3};
-  fmt::print(context.out(), "{}\n{}", why, store_advice(facts.store_members, context.invocation()));
+  fmt::print(context.out(), "{}\n{}", why, client::store_advice(facts.store_members, context.invocation()));
   for (const auto& member : facts.members) {
     const auto& verdict = model::object_at(member.live.own, "verdict");
     if (!member.live.there) fmt::print(context.out(), "{}  does not answer: {}\n", member.name, member.live.error);
@@ -62,7 +62,7 @@ int run_why_no_leader(Context& context, Words words) {
   Arguments arguments(context, "[CLUSTER_NAME]", "For each candidate the reason why it does not lead, and what would make it lead");
   arguments.rest(names).parse(std::move(words));
   const auto cluster_name = context.cluster_in(names);
-  const auto facts = gather(context, cluster_name, kProbe);
+  const auto facts = client::gather(context, cluster_name, kProbe);
   const auto judgement = judge(facts, context.program_in_advice());
   if (context.answers_in_json()) {
     context.print_json(status_json(facts, judgement));

@@ -2,18 +2,14 @@
 #pragma once
 
 #include <boost/json.hpp>
-#include <cstdint>
 #include <string>
 #include <vector>
 
+#include "client/member_events.hpp"
+
 namespace matriarch::ctl {
 
-struct MemberEvent {
-  std::string at, member, kind;  // the time as ISO 8601
-  std::uint64_t id = 0;          // counts per member
-  boost::json::object details;
-  std::string severity = {}, text = {};  // "info", "warning" or "error"; the sentence follows the member's name
-};
+using client::MemberEvent;
 
 // Fills in severity and text, and the detail "cause" where a member took the lead. `events` are sorted by time.
 void put_into_words(std::vector<MemberEvent>& events);

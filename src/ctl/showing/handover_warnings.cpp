@@ -5,8 +5,8 @@
 
 #include "checks/advice.hpp"
 #include "checks/consumers.hpp"
+#include "client/operations/command_services.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/operations/command_services.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
@@ -89,8 +89,9 @@ void refuse_loss_of(const boost::json::array& slots) {
 boost::json::array tell_unlogged_tables(Context& context, const model::Cluster& cluster) {
   const auto* leader = cluster.leader_member();
   if (leader == nullptr || !leader->runs_matriarch() || !context.strict()) return {};
-  const boost::json::object request{
-      {"id", random_id()}, {"step", operations::step::kListUnlogged.name}, {"arguments", boost::json::object()}};
+  const boost::json::object request{{"id", client::random_id()},
+                                    {"step", operations::step::kListUnlogged.name},
+                                    {"arguments", boost::json::object()}};
   const auto post = [&](const char* endpoint) {
     return context.call({.api_url = leader->api_url,
                          .method = "POST",

@@ -4,8 +4,8 @@
 #include <boost/json/object.hpp>
 #include <string>
 
+#include "client/facts.hpp"
 #include "ctl/context.hpp"
-#include "ctl/reaching/facts.hpp"
 
 namespace matriarch::ctl {
 

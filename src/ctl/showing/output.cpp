@@ -87,8 +87,6 @@ std::string cell_at(const boost::json::object& object, std::string_view key) {
   return value.is_null() ? std::string() : cell_text(value);
 }
 
-json::value or_null(const std::string& text) { return text.empty() ? json::value(nullptr) : json::value(text); }
-
 std::string flow_yaml(const json::value& value) {
   std::string text;
   if (value.is_array()) {

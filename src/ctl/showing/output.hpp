@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "model/json_codec.hpp"
+
 namespace matriarch::ctl {
 
 enum class Format { kPretty, kTopology, kTsv, kJson, kYaml };
@@ -41,8 +43,7 @@ std::string render(const Records& records, Format format, const OutputOptions& o
 std::string cell_text(const boost::json::value& value);
 // The same of the value under a key; empty for null and where there is none.
 std::string cell_at(const boost::json::object& object, std::string_view key);
-// Null for an empty text.
-boost::json::value or_null(const std::string& text);
+using model::or_null;
 
 // "{a: true, b: [1, 2]}", keys sorted.
 std::string flow_yaml(const boost::json::value& value);

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "checks/judgement.hpp"
-#include "ctl/reaching/facts.hpp"
+#include "client/facts.hpp"
 
 namespace matriarch::ctl {
 

@@ -18,7 +18,7 @@
 #include "settings/store_section.hpp"
 #include "settings/support.hpp"
 #include "settings/timing.hpp"
-#include "setup/noted_programs.hpp"
+#include "node_files/noted_programs.hpp"
 #include "system/file.hpp"
 
 extern char** environ;  // POSIX: not declared by a header
@@ -123,7 +123,7 @@ std::expected<std::shared_ptr<const model::Settings>, std::string> Configuration
   auto effective = settings::make_settings(loaded, dynamic, circumstances_);
   if (!effective.usable()) return std::unexpected(lines_of(effective.complaints));
   if (!effective.rejected.empty()) return std::unexpected(lines_of(effective.rejected));
-  if (reread) noted_programs_ = setup::noted_programs(effective.settings.postgresql.data_dir, loaded.raw);
+  if (reread) noted_programs_ = node_files::noted_programs(effective.settings.postgresql.data_dir, loaded.raw);
   if (noted_programs_) effective.settings.postgresql.bin_dir = *noted_programs_;
   static const std::string unit = host::own_unit();
   effective.settings.unit = unit;

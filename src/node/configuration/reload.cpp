@@ -10,10 +10,10 @@
 #include <csignal>
 #include <set>
 
+#include "node_files/authorities.hpp"
+#include "node_files/node_certificates.hpp"
+#include "node_files/shared_secrets.hpp"
 #include "settings/support.hpp"
-#include "setup/authorities.hpp"
-#include "setup/node_certificates.hpp"
-#include "setup/shared_secrets.hpp"
 
 namespace matriarch::node {
 namespace {
@@ -98,10 +98,10 @@ boost::json::array unfinished_renewal(const Configuration& configuration) {
   const auto settings = configuration.settings();
   boost::json::array findings;
   if (!settings->authority_keyfile.empty() &&
-      setup::has_former_authority(setup::read_pem(settings->restapi.tls.cafile).value_or("")))
+      node_files::has_former_authority(node_files::read_pem(settings->restapi.tls.cafile).value_or("")))
     findings.push_back(boost::json::object{{"says", "still trusts the cluster's former authority"}});
   if (settings->uses_embedded_store() &&
-      !setup::store_secrets(configuration.source()).value_or(setup::SecretPair()).second.empty())
+      !node_files::store_secrets(configuration.source()).value_or(node_files::SecretPair()).second.empty())
     findings.push_back(boost::json::object{{"says", "still accepts two secrets for the store"}});
   return findings;
 }

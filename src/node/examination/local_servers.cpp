@@ -110,7 +110,7 @@ model::Result<std::map<std::string, std::string>> file_settings(const postgres::
 }
 
 // Notes the locales and the unlogged tables of each database.
-model::Result<setup::FormerServer> with_databases(postgres::Conninfo conninfo, setup::FormerServer server) {
+model::Result<node_files::FormerServer> with_databases(postgres::Conninfo conninfo, node_files::FormerServer server) {
   const auto databases = postgres::run_statement(
       conninfo, "SELECT datname, datcollate, datctype FROM pg_catalog.pg_database WHERE datallowconn", std::nullopt);
   if (!databases) return std::unexpected(databases.error().what);
@@ -134,7 +134,7 @@ model::Result<setup::FormerServer> with_databases(postgres::Conninfo conninfo, s
   return server;
 }
 
-model::Result<setup::FormerServer> describe(const std::string& data_dir) {
+model::Result<node_files::FormerServer> describe(const std::string& data_dir) {
   const InTheNameOfPostgres postgres;
   const auto conninfo = socket_of(data_dir);
   if (!conninfo) return std::unexpected(conninfo.error());
@@ -185,7 +185,7 @@ model::Result<void> make_users(const std::string& data_dir, const model::Postgre
   return {};
 }
 
-class LibpqSession final : public ctl::SqlSession {
+class LibpqSession final : public client::SqlSession {
  public:
   explicit LibpqSession(postgres::Conninfo conninfo) : conninfo_(std::move(conninfo)) {}
 
@@ -220,11 +220,11 @@ model::Result<postgres::ServerDescription> ask_server(postgres::Conninfo conninf
       std::unexpected(std::string("no answer")));
 }
 
-ctl::LocalServers local_servers() {
+setup::LocalServers local_servers() {
   return {.describe = describe, .make_users = make_users, .try_start = try_start};
 }
 
-std::unique_ptr<ctl::SqlSession> open_sql_session(std::map<std::string, std::string> conninfo) {
+std::unique_ptr<client::SqlSession> open_sql_session(std::map<std::string, std::string> conninfo) {
   return std::make_unique<LibpqSession>(std::move(conninfo));
 }
 

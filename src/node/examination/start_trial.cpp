@@ -21,7 +21,7 @@
 namespace matriarch::node {
 namespace {
 
-using Weight = ctl::Remark::Weight;
+using Weight = setup::Remark::Weight;
 
 // The site's programs that a node would run, by the setting that names each.
 std::map<std::string, std::string> commands_of(const model::Settings& settings) {
@@ -45,7 +45,7 @@ std::map<std::string, std::string> commands_of(const model::Settings& settings) 
   return commands;
 }
 
-void try_programs(const model::Settings& settings, ctl::Remarks& remarks) {
+void try_programs(const model::Settings& settings, setup::Remarks& remarks) {
   if (const auto missing = missing_programs(settings)) remarks.push_back({"programs", Weight::kObstacle, *missing});
   if (const auto missing = missing_disk(settings.postgresql.data_dir))
     remarks.push_back({"file", Weight::kObstacle, *missing});
@@ -65,7 +65,7 @@ void try_programs(const model::Settings& settings, ctl::Remarks& remarks) {
   }
 }
 
-ctl::Remark try_login(postgres::Conninfo conninfo, const std::string& where, const char* purpose, Weight if_refused) {
+setup::Remark try_login(postgres::Conninfo conninfo, const std::string& where, const char* purpose, Weight if_refused) {
   conninfo["connect_timeout"] = "5";
   const std::string login = fmt::format("{} at {}, {}", conninfo["user"], where, purpose);
   const auto result = postgres::run_statement(conninfo, "SHOW server_version", std::nullopt);
@@ -77,7 +77,8 @@ ctl::Remark try_login(postgres::Conninfo conninfo, const std::string& where, con
 }
 
 // Those of the configuration's `slots` have a copy on the standbys, and so have PostgreSQL's own with `failover`.
-void look_for_unkept_slots(const model::Settings& settings, const postgres::Conninfo& conninfo, ctl::Remarks& remarks) {
+void look_for_unkept_slots(const model::Settings& settings, const postgres::Conninfo& conninfo,
+                           setup::Remarks& remarks) {
   const auto slots =
       postgres::run_statement(conninfo,
                               "SELECT slot_name FROM pg_catalog.pg_replication_slots s WHERE slot_type = 'logical' "
@@ -97,7 +98,7 @@ void look_for_unkept_slots(const model::Settings& settings, const postgres::Conn
   }
 }
 
-void try_logins(const model::Settings& settings, const model::Cluster& cluster, ctl::Remarks& remarks) {
+void try_logins(const model::Settings& settings, const model::Cluster& cluster, setup::Remarks& remarks) {
   const model::PostgresSettings& postgresql = settings.postgresql;
   postgres::set_libpq_variables_aside();
   const auto pid_file = system::read_file(postgresql.data_dir + "/postmaster.pid", 8U << 10U);
@@ -123,13 +124,13 @@ void try_logins(const model::Settings& settings, const model::Cluster& cluster, 
 
 }  // namespace
 
-ctl::Remarks try_start(const model::Settings& settings, const model::Cluster& cluster, const std::string& user,
-                       const settings::Environment& environment) {
+setup::Remarks try_start(const model::Settings& settings, const model::Cluster& cluster, const std::string& user,
+                         const settings::Environment& environment) {
   const auto told = system::as_user(user, std::chrono::minutes(5), [&] {
     // libpq looks there for its files, and programs are looked for in its PATH.
     ::clearenv();
     for (const auto& [name, value] : environment) ::setenv(name.c_str(), value.c_str(), 1);
-    ctl::Remarks remarks;
+    setup::Remarks remarks;
     try_programs(settings, remarks);
     try_logins(settings, cluster, remarks);
     std::ostringstream text;
@@ -138,9 +139,9 @@ ctl::Remarks try_start(const model::Settings& settings, const model::Cluster& cl
     return text.str();
   });
   if (!told) return {{"unit", Weight::kObstacle, told.error()}};
-  ctl::Remarks remarks;
+  setup::Remarks remarks;
   std::istringstream text(*told);
-  ctl::Remark remark;
+  setup::Remark remark;
   for (int weight = 0; text >> remark.topic >> weight >> std::quoted(remark.text); remarks.push_back(remark))
     remark.weight = static_cast<Weight>(weight);
   return remarks;

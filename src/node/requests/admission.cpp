@@ -17,14 +17,14 @@
 #include "model/member_view.hpp"
 #include "node/stores/store_access.hpp"
 #include "node/stores/store_disk.hpp"
+#include "node_files/authorities.hpp"
+#include "node_files/node_certificates.hpp"
+#include "node_files/peers_file.hpp"
+#include "node_files/tls_names.hpp"
 #include "operations/model/secret_steps.hpp"
 #include "operations/tables/members.hpp"
 #include "operations/tables/site_pair.hpp"
 #include "rest/gate.hpp"
-#include "setup/authorities.hpp"
-#include "setup/node_certificates.hpp"
-#include "setup/peers_file.hpp"
-#include "setup/tls_names.hpp"
 #include "store/etcd/commit.hpp"
 #include "store/layout/records.hpp"
 
@@ -41,7 +41,7 @@ constexpr std::chrono::milliseconds kPatienceWithStore{5'000}, kPatienceWithRemo
 constexpr int kAttempts = 5;  // while others change the same key
 
 // Whoever comes in gets all secrets, so nobody may while the former ones still let him ask.
-model::Result<setup::Authority> authority_for_guests(const ports::Snapshot& snapshot) {
+model::Result<node_files::Authority> authority_for_guests(const ports::Snapshot& snapshot) {
   const model::Settings& settings = *snapshot.seen.settings;
   if (settings.authority_keyfile.empty() || settings.restapi.tls.cafile.empty())
     return std::unexpected(std::string(
@@ -53,7 +53,7 @@ model::Result<setup::Authority> authority_for_guests(const ports::Snapshot& snap
       return std::unexpected(
           fmt::format("nobody is let in while {} runs: ask for a new token afterwards", operations::kRenewal));
   }
-  return setup::read_authority(settings);
+  return node_files::read_authority(settings);
 }
 
 // Where the new node finds the store; it joins by any of them.
@@ -95,7 +95,7 @@ std::optional<Answer> refuse_second_site(const model::Settings& settings, const 
   return std::nullopt;
 }
 
-model::ListedMember as_listed(const setup::Place& place, const model::Settings& settings) {
+model::ListedMember as_listed(const node_files::Place& place, const model::Settings& settings) {
   const std::string api = model::host_and_port({place.address, settings.restapi.connect_address.port});
   return {place.name, place.address, settings.postgresql.connect_address.port, fmt::format("https://{}/patroni", api)};
 }
@@ -125,14 +125,14 @@ std::optional<Answer> refuse_postgresql(const json::object& guest, const ports::
 }
 
 // No client is led to a witness.
-model::Result<setup::Subject> subject_for(const json::object& guest, const model::Settings& settings,
-                                          const setup::TlsNames& shared) {
-  const auto asked = setup::parse_tls_names({model::text_at(guest, "tls_names")});
+model::Result<node_files::Subject> subject_for(const json::object& guest, const model::Settings& settings,
+                                               const node_files::TlsNames& shared) {
+  const auto asked = node_files::parse_tls_names({model::text_at(guest, "tls_names")});
   if (!asked) return std::unexpected(asked.error());
-  const setup::TlsNames own{model::text_at(guest, "address"), model::text_at(guest, "host_name")};
+  const node_files::TlsNames own{model::text_at(guest, "address"), model::text_at(guest, "host_name")};
   const std::string name = model::text_at(guest, "name");
-  if (model::flag_at(guest, "witness")) return setup::subject_of(name, {own, *asked});
-  return setup::subject_of(name, {own, *asked, shared, setup::ways_to_primary(settings)});
+  if (model::flag_at(guest, "witness")) return node_files::subject_of(name, {own, *asked});
+  return node_files::subject_of(name, {own, *asked, shared, node_files::ways_to_primary(settings)});
 }
 
 // Of a member that was lost, or has left.
@@ -193,17 +193,18 @@ asio::awaitable<Answer> Admission::invite() {
   const auto settings = snapshot->seen.settings;
   const auto authority = authority_for_guests(*snapshot);
   if (!authority) co_return rest::text(503, authority.error());
-  const auto invitation = setup::make_invitation(authority->certificate);
+  const auto invitation = node_files::make_invitation(authority->certificate);
   if (!invitation) co_return rest::text(500, invitation.error());
   const auto now = services_.wall_now();
   const auto expires_at = now + kInvitationLife;
   Change add = [&](json::object kept) {
-    return setup::with_invitation(std::move(kept), setup::as_kept_under(*authority, *invitation), expires_at, now);
+    return node_files::with_invitation(std::move(kept), node_files::as_kept_under(*authority, *invitation), expires_at,
+                                       now);
   };
   const auto refused = co_await change_invitations(*settings, std::move(add));
   if (refused) co_return *refused;
   const auto& address = settings->restapi.connect_address;
-  json::object answer{{"token", setup::to_token(*invitation)},
+  json::object answer{{"token", node_files::to_token(*invitation)},
                       {"host", address.host},
                       {"port", address.port},
                       {"minutes", std::chrono::minutes(kInvitationLife).count()}};
@@ -230,8 +231,8 @@ asio::awaitable<model::Result<std::string>> Admission::remove_member(std::string
 
 // Returns the configuration that the second site begins with.
 asio::awaitable<model::Result<json::object>> Admission::note_second_site(
-    model::Cluster cluster, setup::Place place, std::shared_ptr<const model::Settings> settings, bool is_dry_run) {
-  const auto id = setup::make_password();
+    model::Cluster cluster, node_files::Place place, std::shared_ptr<const model::Settings> settings, bool is_dry_run) {
+  const auto id = node_files::make_password();
   if (!id || !cluster.config) co_return std::unexpected(id ? "this cluster has no configuration" : id.error());
   const std::string name = "p" + model::lower(id->substr(0, 11));
   const json::object patch = operations::patch_for_second_site(name, as_listed(place, *settings));
@@ -253,25 +254,25 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   const auto* cluster = snapshot->seen.store.cluster.get();
   const auto authority = authority_for_guests(*snapshot);
   if (!authority) co_return rest::text(503, authority.error());
-  const auto invitation = setup::parse_token(model::text_at(guest, "token"));
-  const auto ours = setup::fingerprint(authority->certificate);
+  const auto invitation = node_files::parse_token(model::text_at(guest, "token"));
+  const auto ours = node_files::fingerprint(authority->certificate);
   if (!invitation || !ours) co_return rest::text(400, "this is no token of `matriarch invite`");
   if (invitation->fingerprint != *ours)
     co_return rest::text(403, "this token is of another cluster, or from before `rotate-secrets`");
-  const setup::Place place{.name = model::text_at(guest, "name"),
-                           .address = model::text_at(guest, "address"),
-                           .data_dir = model::text_at(guest, "data_dir"),
-                           .bin_dir = model::text_at(guest, "bin_dir")};
+  const node_files::Place place{.name = model::text_at(guest, "name"),
+                                .address = model::text_at(guest, "address"),
+                                .data_dir = model::text_at(guest, "data_dir"),
+                                .bin_dir = model::text_at(guest, "bin_dir")};
   if (auto refused = refuse_name(place.name, cluster)) co_return *refused;
   if (auto refused = refuse_address(place.address, cluster)) co_return *refused;
   if (auto refused = refuse_postgresql(guest, *snapshot)) co_return *refused;
   const bool is_second_site = model::flag_at(guest, "second_site");
   if (auto refused = is_second_site ? refuse_second_site(*settings, cluster) : std::nullopt) co_return *refused;
-  const auto shared = setup::read_tls_names(settings->authority_keyfile);
+  const auto shared = node_files::read_tls_names(settings->authority_keyfile);
   if (!shared) co_return rest::text(503, shared.error());
   const auto subject = subject_for(guest, *settings, *shared);
   if (!subject) co_return rest::text(400, subject.error());
-  const auto certificate = setup::sign(model::text_at(guest, "request"), *subject, *authority);
+  const auto certificate = node_files::sign(model::text_at(guest, "request"), *subject, *authority);
   if (!certificate) co_return rest::text(400, certificate.error());
 
   const auto own = settings::load(services_.source);
@@ -287,8 +288,8 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
 
   const bool is_dry_run = model::flag_at(guest, "dry_run");
   Change take = [&](json::object kept) {
-    auto changed =
-        setup::with_guest(kept, setup::as_kept_under(*authority, *invitation), place.name, services_.wall_now());
+    auto changed = node_files::with_guest(kept, node_files::as_kept_under(*authority, *invitation), place.name,
+                                          services_.wall_now());
     return changed && is_dry_run ? model::Result<json::object>(std::move(kept)) : changed;
   };
   const auto refused = co_await change_invitations(*settings, std::move(take));
@@ -302,7 +303,7 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings->store);
       embedded != nullptr && !is_dry_run && !is_second_site) {
     const auto remembered =
-        setup::add_peer(embedded->peers_file, model::host_and_port({place.address, embedded->advertise.port}));
+        node_files::add_peer(embedded->peers_file, model::host_and_port({place.address, embedded->advertise.port}));
     if (!remembered)
       co_return rest::text(503, remembered.error() + "; the token is used up: matriarch invite gives another");
   }
@@ -310,13 +311,13 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   const bool is_witness = model::flag_at(guest, "witness");
   const auto peers = store_members(*settings, cluster);
   json::object configuration =
-      is_witness ? setup::witness(own.raw, place, peers) : setup::another_node(own.raw, place, peers);
+      is_witness ? node_files::witness(own.raw, place, peers) : node_files::another_node(own.raw, place, peers);
   json::object answer{{"cluster", settings->scope}};
   if (is_second_site) {
     auto dynamic = co_await note_second_site(*cluster, place, settings, is_dry_run);
     if (!dynamic) co_return rest::text(503, dynamic.error());
     // pg_hba may have passwords, and the token is not used up yet.
-    setup::begin_second_site(configuration, is_dry_run ? model::with_masks(*dynamic) : std::move(*dynamic));
+    node_files::begin_second_site(configuration, is_dry_run ? model::with_masks(*dynamic) : std::move(*dynamic));
     answer["second_site"] = true;
   }
   if (!replaced->empty()) answer["replaces"] = *replaced;
@@ -326,13 +327,14 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   answer["postgresql"] = snapshot->seen.postgres.server_version / 10000;
   answer["tls_names"] = fmt::format("{}", fmt::join(*shared, ","));
   if (is_dry_run) {
-    answer["configuration"] = setup::without_passwords(std::move(configuration));
+    answer["configuration"] = node_files::without_passwords(std::move(configuration));
     co_return rest::document(200, answer);
   }
   answer["configuration"] = std::move(configuration);
   answer["certificate"] = *certificate;
   // Nobody can change a witness's files later, so it gets no authority that is about to go.
-  answer["authority"] = is_witness ? setup::without_former_authority(authority->certificate) : authority->certificate;
+  answer["authority"] =
+      is_witness ? node_files::without_former_authority(authority->certificate) : authority->certificate;
   answer["authority_key"] = is_witness ? std::string() : authority->key;
   services_.journal.event("node_admitted", {{"name", place.name}, {"address", place.address}, {"witness", is_witness}});
   services_.journal.log(ports::Level::kInfo, fmt::format("let a node in: {} at {}", place.name, place.address));

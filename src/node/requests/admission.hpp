@@ -11,12 +11,12 @@
 
 #include "model/observation.hpp"
 #include "node/requests/own_commands.hpp"
+#include "node_files/invitation.hpp"
+#include "node_files/node_file.hpp"
 #include "ports/board.hpp"
 #include "ports/journal.hpp"
 #include "rest/api.hpp"
 #include "settings/local.hpp"
-#include "setup/invitation.hpp"
-#include "setup/node_file.hpp"
 #include "store/etcd/client.hpp"
 
 namespace matriarch::node {
@@ -47,7 +47,8 @@ class Admission {
                                                                    const model::Cluster* cluster);
   boost::asio::awaitable<model::Result<std::string>> remove_member(std::string name, bool is_dry_run);
   boost::asio::awaitable<model::Result<boost::json::object>> note_second_site(
-      model::Cluster cluster, setup::Place place, std::shared_ptr<const model::Settings> settings, bool is_dry_run);
+      model::Cluster cluster, node_files::Place place, std::shared_ptr<const model::Settings> settings,
+      bool is_dry_run);
 
   Services services_;
   rest::RunCommand run_command_ = own_commands(services_.source);

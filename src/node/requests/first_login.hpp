@@ -1,15 +1,16 @@
-// A node's side of `migrate finish` when that gives the API a login (ctl/migration/first_login.hpp).
+// A node's side of `migrate finish` when that gives the API a login (setup/migration/first_login.hpp).
 #pragma once
 
 #include "model/settings.hpp"
+#include "node_files/own_files.hpp"
 #include "settings/local.hpp"
-#include "setup/own_files.hpp"
 
 namespace matriarch::node {
 
 // This node's file with `login` as its restapi.authentication. Writes nothing. The error says why it cannot have it.
-model::Result<setup::FileTexts> file_with_api_login(const settings::LocalSource& source,
-                                                    const model::Settings& settings, const model::Credentials& login);
+model::Result<node_files::FileTexts> file_with_api_login(const settings::LocalSource& source,
+                                                         const model::Settings& settings,
+                                                         const model::Credentials& login);
 
 bool has_api_login(const model::Settings& settings, const model::Credentials& login);
 

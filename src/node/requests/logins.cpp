@@ -4,13 +4,13 @@
 #include "model/json_fields.hpp"
 #include "model/secrets.hpp"
 #include "node/requests/first_login.hpp"
+#include "node_files/own_hba.hpp"
+#include "node_files/passwords.hpp"
 #include "postgres/logins/needed_logins.hpp"
 #include "postgres/logins/present_logins.hpp"
 #include "rest/access.hpp"
 #include "rest/bodies.hpp"
 #include "rest/target.hpp"
-#include "setup/own_hba.hpp"
-#include "setup/passwords.hpp"
 
 namespace matriarch::node {
 
@@ -30,34 +30,35 @@ model::Credentials login_in(const json::object& body) {
   return {.username = model::text_at(body, "username"), .password = model::text_at(body, "password"), .other = {}};
 }
 
-bool server_has_next(const postgres::StoredPasswords& stored, const std::string& name, const setup::OwnUser& user) {
+bool server_has_next(const postgres::StoredPasswords& stored, const std::string& name,
+                     const node_files::OwnUser& user) {
   return !user.next_password.empty() && stored.verifiers.contains(name) &&
-         setup::verifies(stored.verifiers.at(name), name, user.next_password);
+         node_files::verifies(stored.verifiers.at(name), name, user.next_password);
 }
 
 // Both edits are tried now, so that a rotation that begins can end.
 std::string obstacle_to_rotation(const settings::LocalSource& source, const model::Settings& settings,
-                                 const std::string& name, const setup::OwnUser& user) {
+                                 const std::string& name, const node_files::OwnUser& user) {
   const auto& replication = settings.postgresql.replication;
   if (name == replication.username && settings::variable(source.environment, "PGPASSWORD") == replication.password)
     return "PostgreSQL would go on streaming with the PGPASSWORD of the service: restart it without";
-  setup::FileTexts files;
-  auto tried = setup::edit_password(source, user, setup::PasswordEdit::kOffer, "a trial", files);
-  if (tried) tried = setup::edit_password(source, user, setup::PasswordEdit::kAdopt, "a trial", files);
+  node_files::FileTexts files;
+  auto tried = node_files::edit_password(source, user, node_files::PasswordEdit::kOffer, "a trial", files);
+  if (tried) tried = node_files::edit_password(source, user, node_files::PasswordEdit::kAdopt, "a trial", files);
   return tried ? "" : tried.error();
 }
 
 json::object describe_passwords(const settings::LocalSource& source, const model::Settings& settings,
                                 const postgres::StoredPasswords& stored) {
   json::object users;
-  for (const auto& [name, user] : setup::own_users(settings.postgresql)) {
+  for (const auto& [name, user] : node_files::own_users(settings.postgresql)) {
     json::object& about = users[name].emplace_object();
     about["sections"] = json::value_from(user.sections);
     about["obstacle"] = why_files_are_closed(settings);
     if (about["obstacle"] != "") continue;
     about["obstacle"] = obstacle_to_rotation(source, settings, name, user);
-    about["next"] = setup::mark_of(user.next_password);
-    about["stored"] = stored.verifiers.contains(name) ? setup::mark_of(stored.verifiers.at(name)) : "";
+    about["next"] = node_files::mark_of(user.next_password);
+    about["stored"] = stored.verifiers.contains(name) ? node_files::mark_of(stored.verifiers.at(name)) : "";
     about["server_has_next"] = server_has_next(stored, name, user);
     json::array& streams = about["streams"].emplace_array();
     for (const auto& [by, application] : stored.streams) {
@@ -70,32 +71,33 @@ json::object describe_passwords(const settings::LocalSource& source, const model
 // The passwords that the step is about. No step drops the one that the server has.
 model::Result<PasswordsByUser> judge_step(const std::string& step, const json::object& asked,
                                           const model::Settings& settings, const postgres::StoredPasswords& stored) {
-  const auto users = setup::own_users(settings.postgresql);
+  const auto users = node_files::own_users(settings.postgresql);
   PasswordsByUser passwords;
   for (const auto& entry : asked) {
     const std::string name = entry.key();
     if (!users.contains(name) || !entry.value().is_object())
       return std::unexpected(std::string("that is none of this node's users with a password"));
-    const setup::OwnUser& user = users.at(name);
+    const node_files::OwnUser& user = users.at(name);
     const bool is_stored = server_has_next(stored, name, user);
-    if (model::text_at(entry.value().get_object(), "next") != setup::mark_of(user.next_password) ||
+    if (model::text_at(entry.value().get_object(), "next") != node_files::mark_of(user.next_password) ||
         (step == "offer" && is_stored))
       return std::unexpected("another rotation is under way for " + name);
     if (step == "adopt" && !is_stored) return std::unexpected("this server does not have the new password of " + name);
     passwords[name] = step == "offer" ? model::text_at(entry.value().get_object(), "password") : user.next_password;
-    if (step != "adopt" && !setup::is_fit_password(passwords[name]))
+    if (step != "adopt" && !node_files::is_fit_password(passwords[name]))
       return std::unexpected(std::string("a password is 1 to 99 printable ASCII characters"));
   }
   return passwords;
 }
 
-model::Result<setup::FileTexts> files_with_passwords(const settings::LocalSource& source,
-                                                     const model::Settings& settings, setup::PasswordEdit edit,
-                                                     const PasswordsByUser& passwords) {
-  setup::FileTexts files;
+model::Result<node_files::FileTexts> files_with_passwords(const settings::LocalSource& source,
+                                                          const model::Settings& settings,
+                                                          node_files::PasswordEdit edit,
+                                                          const PasswordsByUser& passwords) {
+  node_files::FileTexts files;
   for (const auto& [name, password] : passwords) {
     const auto edited =
-        setup::edit_password(source, setup::own_users(settings.postgresql).at(name), edit, password, files);
+        node_files::edit_password(source, node_files::own_users(settings.postgresql).at(name), edit, password, files);
     if (!edited) return std::unexpected(edited.error());
   }
   return files;
@@ -142,7 +144,7 @@ asio::awaitable<Answer> Logins::answer(net::HttpRequest request) {
   if (auto why = why_files_are_closed(*settings); !why.empty()) co_return rest::text(409, std::move(why));
   if (path == "/matriarch/passwords") co_return co_await change_passwords(*body);
   std::function edit = [source = configuration_.source(), settings, change = *body] {
-    return setup::edit_hba(source, settings->postgresql, change);
+    return node_files::edit_hba(source, settings->postgresql, change);
   };
   std::string done =
       body->contains("line") ? "added: " + model::without_secrets(model::text_at(*body, "line")) : "a line is removed";
@@ -155,7 +157,7 @@ asio::awaitable<Answer> Logins::look_at_hba(json::object asked) {
   if (!snapshot->seen.store.cluster) co_return rest::no_store();
   const auto lines = json::try_value_to<std::vector<std::string>>(asked["lines"]);
   auto read = [source = configuration_.source(), settings, sought = lines ? *lines : std::vector<std::string>()] {
-    return std::pair(setup::own_hba_lists(source, settings->postgresql, sought), host::own_user_name());
+    return std::pair(node_files::own_hba_lists(source, settings->postgresql, sought), host::own_user_name());
   };
   const auto own = co_await postgres::on_file_thread(files(), std::move(read));
   if (!own.first) co_return rest::text(503, own.first.error());
@@ -165,7 +167,7 @@ asio::awaitable<Answer> Logins::look_at_hba(json::object asked) {
   json::object found;
   found["lists"] = *own.first;
   found["obstacle"] = why_files_are_closed(*settings);
-  found["has_hba_file"] = setup::has_hba_file_elsewhere(settings->postgresql);
+  found["has_hba_file"] = node_files::has_hba_file_elsewhere(settings->postgresql);
   found["system_user"] = own.second;
   found["logins"] = logins;
   found["version"] = snapshot->seen.postgres.server_version;
@@ -211,7 +213,7 @@ asio::awaitable<Answer> Logins::change_passwords(json::object body) {
     if (!changed) co_return rest::text(503, changed.error());
     co_return rest::text(200, done);
   }
-  const auto kind = step == "offer" ? setup::PasswordEdit::kOffer : setup::PasswordEdit::kAdopt;
+  const auto kind = step == "offer" ? node_files::PasswordEdit::kOffer : node_files::PasswordEdit::kAdopt;
   std::function edit = [source = configuration_.source(), settings, kind, passwords] {
     return files_with_passwords(source, *settings, kind, *passwords);
   };
@@ -242,14 +244,15 @@ asio::awaitable<Answer> Logins::take_api_login(json::object body) {
   co_return co_await look_at_api_login(std::move(body));
 }
 
-asio::awaitable<Answer> Logins::change_files(std::function<model::Result<setup::FileTexts>()> edit, std::string done) {
-  auto write = [edit] { return edit().and_then(setup::rewrite); };
+asio::awaitable<Answer> Logins::change_files(std::function<model::Result<node_files::FileTexts>()> edit,
+                                             std::string done) {
+  auto write = [edit] { return edit().and_then(node_files::rewrite); };
   const auto before = co_await postgres::on_file_thread(files(), std::move(write));
   if (!before) co_return rest::text(409, before.error());
   const auto in_force = configuration_.settings();
   reload_();
   if (configuration_.settings() != in_force) co_return rest::text(200, std::move(done));
-  auto undo = [before] { return setup::rewrite(*before); };
+  auto undo = [before] { return node_files::rewrite(*before); };
   const auto undone = co_await postgres::on_file_thread(files(), std::move(undo));
   co_return rest::text(409, "its configuration has a mistake and was not reloaded, see its log; " +
                                 (undone ? "nothing was changed" : undone.error()));

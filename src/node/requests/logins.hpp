@@ -6,10 +6,10 @@
 #include <optional>
 
 #include "node/configuration/configuration.hpp"
+#include "node_files/own_files.hpp"
 #include "ports/board.hpp"
 #include "postgres/logins/stored_passwords.hpp"
 #include "rest/answer.hpp"
-#include "setup/own_files.hpp"
 
 namespace matriarch::node {
 
@@ -31,7 +31,7 @@ class Logins {
   boost::asio::awaitable<rest::Answer> change_passwords(boost::json::object body);
   boost::asio::awaitable<rest::Answer> look_at_api_login(boost::json::object body);
   boost::asio::awaitable<rest::Answer> take_api_login(boost::json::object body);
-  boost::asio::awaitable<rest::Answer> change_files(std::function<model::Result<setup::FileTexts>()> edit,
+  boost::asio::awaitable<rest::Answer> change_files(std::function<model::Result<node_files::FileTexts>()> edit,
                                                     std::string done);
   postgres::FileThreads& files();
 

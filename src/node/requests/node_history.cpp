@@ -6,7 +6,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "ctl/reaching/member_calls.hpp"
+#include "client/member_calls.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/version.hpp"
@@ -133,9 +133,9 @@ void NodeHistory::ring_members() {
 // Null without an answer.
 boost::asio::awaitable<boost::json::value> NodeHistory::get(std::string api_url, std::string endpoint) {
   std::unique_lock lock(mutex_);
-  const auto calls = ctl::make_member_calls(worker_.get_executor(), *settings_, false);
+  const auto calls = client::make_member_calls(worker_.get_executor(), *settings_, false);
   lock.unlock();
-  ctl::Call call{.api_url = std::move(api_url), .endpoint = std::move(endpoint), .timeout = ctl::kProbe};
+  client::Call call{.api_url = std::move(api_url), .endpoint = std::move(endpoint), .timeout = client::kProbe};
   const auto answered = co_await calls->call(std::move(call));
   if (!answered) co_return nullptr;
   co_return model::read_json(answered->body, kLongestNews).value_or(nullptr);

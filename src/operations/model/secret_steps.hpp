@@ -7,7 +7,7 @@ namespace matriarch::operations {
 
 inline constexpr const char* kRenewal = "rotate-secrets";
 
-// The marks (setup::mark_of) of the secret that a member proves itself with, and of one that it accepts too.
+// The marks (node_files::mark_of) of the secret that a member proves itself with, and of one that it accepts too.
 struct SecretMarks {
   std::string first, second;
 };
@@ -17,7 +17,7 @@ struct MemberSecrets {
   Words obstacles;
   Words unrenewed;  // secrets on its host that the cluster cannot change
   SecretMarks api, store;
-  std::string authority;  // setup::authority_mark; empty: it has none of the cluster's own
+  std::string authority;  // node_files::authority_mark; empty: it has none of the cluster's own
   bool has_former_authority = false;
   bool is_certified = false;  // the present authority has signed all of its certificates that are the cluster's
   bool store_has_authority = false;

@@ -1,4 +1,4 @@
-// A member's part in the exchange of the cluster's authority (setup/authorities.hpp).
+// A member's part in the exchange of the cluster's authority (node_files/authorities.hpp).
 //
 // Nodes keep their keys, which no other host has seen. So each file can be replaced by itself, and a node starts after
 // a crash between any two.
@@ -8,11 +8,11 @@
 
 #include "model/routers.hpp"
 #include "net/http_client.hpp"
+#include "node_files/authorities.hpp"
+#include "node_files/node_certificates.hpp"
+#include "node_files/own_files.hpp"
 #include "operations/steps/steps.hpp"
 #include "postgres/connection/accepting.hpp"
-#include "setup/authorities.hpp"
-#include "setup/node_certificates.hpp"
-#include "setup/own_files.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
@@ -23,8 +23,8 @@ std::string offered_authority_file(const Node& node) {
   return node.settings.authority_keyfile + ".next";
 }
 
-std::vector<setup::UsedCertificate> certificates_with_ctl(const model::Settings& settings) {
-  auto used = setup::certificates_in(settings);
+std::vector<node_files::UsedCertificate> certificates_with_ctl(const model::Settings& settings) {
+  auto used = node_files::certificates_in(settings);
   if (!settings.ctl.certfile.empty()) used.push_back({"ctl", settings.ctl.certfile, settings.ctl.keyfile});
   return used;
 }
@@ -46,37 +46,38 @@ std::set<std::string> other_authority_files(const model::Settings& settings) {
   return files;
 }
 
-void note_certificates(const model::Settings& settings, const setup::Authority& authority, MemberSecrets& told) {
+void note_certificates(const model::Settings& settings, const node_files::Authority& authority, MemberSecrets& told) {
   std::set<std::string> written{settings.restapi.tls.cafile, settings.authority_keyfile};
   told.is_certified = true;
-  for (const setup::UsedCertificate& one : certificates_with_ctl(settings)) {
-    const std::string certificate = must(setup::read_pem(one.certfile));
-    if (must(setup::is_ours(one, settings, authority))) {
+  for (const node_files::UsedCertificate& one : certificates_with_ctl(settings)) {
+    const std::string certificate = must(node_files::read_pem(one.certfile));
+    if (must(node_files::is_ours(one, settings, authority))) {
       written.insert(one.certfile);
-      told.is_certified = told.is_certified && setup::is_signed_by(certificate, authority);
+      told.is_certified = told.is_certified && node_files::is_signed_by(certificate, authority);
       told.store_has_authority = told.store_has_authority || one.what == "store";
-    } else if (setup::is_signed_by_cluster(certificate, authority.certificate)) {
+    } else if (node_files::is_signed_by_cluster(certificate, authority.certificate)) {
       told.obstacles.push_back(one.certfile + " has its key inside: give that a file of its own");
     } else {
       told.unrenewed.push_back("the key of your own certificate " + one.certfile);
     }
   }
   for (const std::string& file : written) {
-    if (const auto own = setup::read_own_file(file); !own) told.obstacles.push_back(own.error());
+    if (const auto own = node_files::read_own_file(file); !own) told.obstacles.push_back(own.error());
   }
 }
 
 // Each keeps its names, so that no client notices.
-void install_authority(const Node& node, const setup::Authority& authority, setup::FileTexts files) {
-  const setup::Authority before = must(setup::read_authority(node.settings));
-  for (const setup::UsedCertificate& one : certificates_with_ctl(node.settings)) {
-    if (!must(setup::is_ours(one, node.settings, before))) continue;
-    const setup::Subject subject{node.settings.name.text, setup::hosts_in(must(setup::read_pem(one.certfile)))};
-    const std::string request = must(setup::make_request(must(setup::read_pem(one.keyfile))));
-    files[one.certfile] = must(setup::sign(request, subject, authority)) + authority.certificate;
+void install_authority(const Node& node, const node_files::Authority& authority, node_files::FileTexts files) {
+  const node_files::Authority before = must(node_files::read_authority(node.settings));
+  for (const node_files::UsedCertificate& one : certificates_with_ctl(node.settings)) {
+    if (!must(node_files::is_ours(one, node.settings, before))) continue;
+    const node_files::Subject subject{node.settings.name.text,
+                                      node_files::hosts_in(must(node_files::read_pem(one.certfile)))};
+    const std::string request = must(node_files::make_request(must(node_files::read_pem(one.keyfile))));
+    files[one.certfile] = must(node_files::sign(request, subject, authority)) + authority.certificate;
   }
-  must(setup::rewrite({{node.settings.restapi.tls.cafile, authority.certificate}}));
-  must(setup::rewrite(files));
+  must(node_files::rewrite({{node.settings.restapi.tls.cafile, authority.certificate}}));
+  must(node_files::rewrite(files));
 }
 
 FilesChanged after_change_of_authority(const Node& node) {
@@ -84,9 +85,9 @@ FilesChanged after_change_of_authority(const Node& node) {
   return {};
 }
 
-setup::Authority authority_as_meant(const Node& node, const MeantAuthority& meant) {
-  setup::Authority authority = must(setup::read_authority(node.settings));
-  if (setup::authority_mark(authority.certificate) != meant.mark)
+node_files::Authority authority_as_meant(const Node& node, const MeantAuthority& meant) {
+  node_files::Authority authority = must(node_files::read_authority(node.settings));
+  if (node_files::authority_mark(authority.certificate) != meant.mark)
     throw Failure("it has another authority than the others");
   return authority;
 }
@@ -96,15 +97,17 @@ void install_offered_authority(const Node& node, const std::string& mark) {
   const std::string file = offered_authority_file(node);
   if (!fs::exists(file)) return;
   const auto offered = decode<NewAuthority>(read_json_file(file).as_object());
-  if (setup::authority_mark(offered.file) != mark) return;
+  if (node_files::authority_mark(offered.file) != mark) return;
   install_authority(node, {offered.file, offered.key}, {{node.settings.authority_keyfile, offered.key}});
   fs::remove(file);
 }
 
 // A crash in an earlier run may have left this member with that run's authority, but not yet with its key.
 NewAuthority make_next_authority(const Node& node) {
-  install_offered_authority(node, setup::authority_mark(must(setup::read_pem(node.settings.restapi.tls.cafile))));
-  const setup::Authority made = must(setup::with_new_authority(must(setup::read_authority(node.settings))));
+  install_offered_authority(node,
+                            node_files::authority_mark(must(node_files::read_pem(node.settings.restapi.tls.cafile))));
+  const node_files::Authority made =
+      must(node_files::with_new_authority(must(node_files::read_authority(node.settings))));
   return {made.certificate, made.key};
 }
 
@@ -119,15 +122,15 @@ FilesChanged take_next_authority(const Node& node, const MeantAuthority& meant) 
 }
 
 FilesChanged retire_former_authority(const Node& node, const MeantAuthority& meant) {
-  const std::string retired = setup::with_former_retired(authority_as_meant(node, meant).certificate);
-  must(setup::rewrite({{node.settings.restapi.tls.cafile, retired}}));
+  const std::string retired = node_files::with_former_retired(authority_as_meant(node, meant).certificate);
+  must(node_files::rewrite({{node.settings.restapi.tls.cafile, retired}}));
   return after_change_of_authority(node);
 }
 
 // The certificates are made again, because their files have the former authority's signature too.
 FilesChanged drop_former_authority(const Node& node, const MeantAuthority& meant) {
-  setup::Authority authority = authority_as_meant(node, meant);
-  authority.certificate = setup::without_former_authority(authority.certificate);
+  node_files::Authority authority = authority_as_meant(node, meant);
+  authority.certificate = node_files::without_former_authority(authority.certificate);
   install_authority(node, authority, {});
   return after_change_of_authority(node);
 }
@@ -144,13 +147,13 @@ bool shows_certificate_of(const model::HostPort& pooler, const fs::path& authori
 
 // Only `route` knows which authority it has given a router to trust. What a PgBouncer shows its clients can be seen.
 Named ask_routers(const Node& node) {
-  const std::string file = must(setup::read_pem(node.settings.restapi.tls.cafile));
+  const std::string file = must(node_files::read_pem(node.settings.restapi.tls.cafile));
   const Scratch scratch;
   const fs::path present = scratch.path() / "authority.crt";
-  must(system::write_atomically(present, setup::present_authority(file)));
+  must(system::write_atomically(present, node_files::present_authority(file)));
   Named behind;
   for (const model::Router& router : model::routers_in(node.settings.dynamic.document)) {
-    if (router.authority != setup::authority_mark(file) ||
+    if (router.authority != node_files::authority_mark(file) ||
         (router.is_pooler() && router.has_tls && !shows_certificate_of(router.address, present)))
       behind.names.push_back(router.name);
   }
@@ -162,22 +165,22 @@ Named ask_routers(const Node& node) {
 void describe_authority(const Node& node, MemberSecrets& told) {
   const model::Settings& settings = node.settings;
   const auto authority =
-      settings.authority_keyfile.empty() ? setup::Authority() : must(setup::read_authority(settings));
-  if (setup::kind_of_authority(authority.certificate) == setup::AuthorityKind::kForeign) {
-    for (const setup::UsedCertificate& one : certificates_with_ctl(settings))
+      settings.authority_keyfile.empty() ? node_files::Authority() : must(node_files::read_authority(settings));
+  if (node_files::kind_of_authority(authority.certificate) == node_files::AuthorityKind::kForeign) {
+    for (const node_files::UsedCertificate& one : certificates_with_ctl(settings))
       told.unrenewed.push_back("the key of your own certificate " + one.certfile);
     if (!authority.key.empty())
       told.unrenewed.push_back(fmt::format(
           "the key of your own authority, {}, and invitations until their hour is over", settings.authority_keyfile));
     return;
   }
-  told.authority = setup::authority_mark(authority.certificate);
-  told.has_former_authority = setup::has_former_authority(authority.certificate);
+  told.authority = node_files::authority_mark(authority.certificate);
+  told.has_former_authority = node_files::has_former_authority(authority.certificate);
   note_certificates(settings, authority, told);
-  if (const std::string name = setup::altered_by_hand(settings); !name.empty())
+  if (const std::string name = node_files::altered_by_hand(settings); !name.empty())
     told.obstacles.push_back(fmt::format("ALTER SYSTEM has set {0}. First run there: ALTER SYSTEM RESET {0}", name));
   for (const std::string& file : other_authority_files(settings)) {
-    if (mentions(setup::read_pem(file).value_or(""), setup::present_authority(authority.certificate)))
+    if (mentions(node_files::read_pem(file).value_or(""), node_files::present_authority(authority.certificate)))
       told.obstacles.push_back(fmt::format("{} is a copy of the authority: let the configuration name {} in its place",
                                            file, settings.restapi.tls.cafile));
   }

@@ -7,12 +7,12 @@
 #include "model/host_port.hpp"
 #include "model/json_fields.hpp"
 #include "model/routers.hpp"
+#include "node_files/node_certificates.hpp"
+#include "node_files/own_files.hpp"
+#include "node_files/passwords.hpp"
+#include "node_files/tls_names.hpp"
+#include "node_files/yaml_edit.hpp"
 #include "operations/steps/steps.hpp"
-#include "setup/node_certificates.hpp"
-#include "setup/own_files.hpp"
-#include "setup/passwords.hpp"
-#include "setup/tls_names.hpp"
-#include "setup/yaml_edit.hpp"
 
 namespace matriarch::operations {
 namespace {
@@ -193,7 +193,7 @@ bool PoolerLogins::make_role(const std::string& name, const std::string& passwor
         "SELECT FROM pg_catalog.pg_db_role_setting WHERE setrole = oid AND 'log_statement=none' = ANY (setconfig)) "
         "THEN rolpassword END FROM pg_catalog.pg_authid WHERE rolname = " +
         sql_literal(name));
-    if (setup::verifies(stored, name, password)) return false;
+    if (node_files::verifies(stored, name, password)) return false;
   }
   if (only_looks) return true;
   if (!has_group) session.ask("CREATE ROLE matriarch_pgbouncer");
@@ -239,7 +239,8 @@ SELECT ARRAY(SELECT oid FROM pg_proc WHERE oid >= 16384) = ARRAY[
 bool PoolerLogins::mend_console() const {
   const model::PgBouncerSettings& console = node.settings.pgbouncer;
   const auto told = ask(node.login(model::kPoolers), "SELECT console_user, console_verifier FROM matriarch.console");
-  if (told.empty() || (told[0][0] == console.username && setup::verifies(told[0][1], told[0][0], console.password)))
+  if (told.empty() ||
+      (told[0][0] == console.username && node_files::verifies(told[0][1], told[0][0], console.password)))
     return false;
   if (!only_looks) tell_console_to_poolers(node);
   return true;
@@ -290,11 +291,12 @@ json::object admit_pooler(const Node& node, const json::object& arguments) {
     answer["console_password"] = settings.pgbouncer.password;
   }
   if (settings.authority_keyfile.empty()) return answer;
-  const setup::Authority authority = must(setup::read_authority(settings));
-  setup::Subject subject{.name = text_at(arguments, "host"),
-                         .hosts = must(setup::parse_tls_names({text_at(arguments, "tls_names")})),
-                         .is_only_server = true};
-  answer["certificate"] = must(setup::sign(text_at(arguments, "request"), subject, authority)) + authority.certificate;
+  const node_files::Authority authority = must(node_files::read_authority(settings));
+  node_files::Subject subject{.name = text_at(arguments, "host"),
+                              .hosts = must(node_files::parse_tls_names({text_at(arguments, "tls_names")})),
+                              .is_only_server = true};
+  answer["certificate"] =
+      must(node_files::sign(text_at(arguments, "request"), subject, authority)) + authority.certificate;
   const auto used = settings.postgresql.parameters.find("ssl_cert_file");
   if (used != settings.postgresql.parameters.end() && used->second == settings.restapi.tls.certfile)
     answer["authority_of_servers"] = authority.certificate;
@@ -367,11 +369,11 @@ void tell_console_to_poolers(const Node& node) {
 void write_pooler_section(const Node& node, const json::object& section, bool only_looks) {
   const settings::Loaded loaded = settings::load(node.source);
   const bool has_section = !model::object_at(model::object_at(loaded.raw, "matriarch"), "pgbouncer").empty();
-  const std::string path = setup::home_of(node.source, loaded, has_section ? "matriarch.pgbouncer.hosts" : "name");
+  const std::string path = node_files::home_of(node.source, loaded, has_section ? "matriarch.pgbouncer.hosts" : "name");
   const auto text =
-      setup::with_own_section(must(setup::read_own_configuration(node.source, path)), "pgbouncer", section);
+      node_files::with_own_section(must(node_files::read_own_configuration(node.source, path)), "pgbouncer", section);
   if (!text) throw Failure(fmt::format("matriarch.pgbouncer cannot be changed line by line in {}", path));
-  if (!only_looks) must(setup::rewrite({{path, *text}}));
+  if (!only_looks) must(node_files::rewrite({{path, *text}}));
 }
 
 std::vector<StepWork> router_steps() {

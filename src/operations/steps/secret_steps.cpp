@@ -4,21 +4,21 @@
 
 #include "model/host_port.hpp"
 #include "model/secrets.hpp"
+#include "node_files/backup_repository.hpp"
+#include "node_files/passwords.hpp"
+#include "node_files/shared_secrets.hpp"
 #include "operations/steps/authority_steps.hpp"
 #include "operations/steps/router_steps.hpp"
 #include "operations/steps/steps.hpp"
-#include "setup/backup_repository.hpp"
-#include "setup/passwords.hpp"
-#include "setup/shared_secrets.hpp"
 
 namespace matriarch::operations {
 namespace {
 
-constexpr setup::SecretPlace kConsolePassword{"matriarch.pgbouncer", "password", "second_password"};
+constexpr node_files::SecretPlace kConsolePassword{"matriarch.pgbouncer", "password", "second_password"};
 
 // A host that is no member any more has the same files.
 void name_other_secrets(const Node& node, const json::object& configuration, Words& names) {
-  if (const auto file = setup::read_backup_file(node.source.environment); file && file->has_stanza) {
+  if (const auto file = node_files::read_backup_file(node.source.environment); file && file->has_stanza) {
     Words keys;
     for (const auto& entry : file->options) {
       const std::string name(entry.key());
@@ -40,22 +40,22 @@ void name_other_secrets(const Node& node, const json::object& configuration, Wor
 }
 
 // The edit is tried now, so that a renewal that begins can end.
-SecretMarks try_secret(const Node& node, const json::object& configuration, const setup::SecretPlace& place,
+SecretMarks try_secret(const Node& node, const json::object& configuration, const node_files::SecretPlace& place,
                        Words& obstacles) {
-  const setup::SecretPair present = setup::secrets_at(place, configuration);
+  const node_files::SecretPair present = node_files::secrets_at(place, configuration);
   if (present.first.empty()) return {};
-  const auto tried = setup::files_with_secrets(node.source, place, {"a trial", "another"});
+  const auto tried = node_files::files_with_secrets(node.source, place, {"a trial", "another"});
   if (!tried && !has(obstacles, tried.error())) obstacles.push_back(tried.error());
-  return {setup::mark_of(present.first), setup::mark_of(present.second)};
+  return {node_files::mark_of(present.first), node_files::mark_of(present.second)};
 }
 
 MemberSecrets describe_secrets(const Node& node) {
   const json::object configuration = settings::load(node.source).raw;
   MemberSecrets told;
-  told.api = try_secret(node, configuration, setup::kApiPassword, told.obstacles);
+  told.api = try_secret(node, configuration, node_files::kApiPassword, told.obstacles);
   // Where it has certificates, the store does not look at its secret.
   if (node.settings.uses_embedded_store() && !node.settings.store_tls().enabled())
-    told.store = try_secret(node, configuration, setup::kStoreSecret, told.obstacles);
+    told.store = try_secret(node, configuration, node_files::kStoreSecret, told.obstacles);
   if (!try_secret(node, configuration, kConsolePassword, told.obstacles).first.empty()) {
     for (const model::HostPort& one : node.settings.pgbouncer.hosts) told.poolers.push_back(model::host_and_port(one));
   }
@@ -65,21 +65,22 @@ MemberSecrets describe_secrets(const Node& node) {
 }
 
 FilesChanged change_secret(const Node& node, const SecretChange& change) {
-  const setup::SecretPlace& place = change.which == SharedSecret::kApi ? setup::kApiPassword : setup::kStoreSecret;
-  const setup::SecretPair present = setup::secrets_at(place, settings::load(node.source).raw);
-  setup::SecretPair wanted = present;
-  if (setup::mark_of(wanted.first) != change.first) std::swap(wanted.first, wanted.second);
-  if (change.first.empty() || setup::mark_of(wanted.first) != change.first)
+  const node_files::SecretPlace& place =
+      change.which == SharedSecret::kApi ? node_files::kApiPassword : node_files::kStoreSecret;
+  const node_files::SecretPair present = node_files::secrets_at(place, settings::load(node.source).raw);
+  node_files::SecretPair wanted = present;
+  if (node_files::mark_of(wanted.first) != change.first) std::swap(wanted.first, wanted.second);
+  if (change.first.empty() || node_files::mark_of(wanted.first) != change.first)
     throw Failure(fmt::format("{}.{} has changed in its file meanwhile", place.section, place.first));
   if (!change.offer.empty() || change.drops_second) wanted.second = change.offer;
-  if (wanted != present) must(setup::rewrite(must(setup::files_with_secrets(node.source, place, wanted))));
+  if (wanted != present) must(node_files::rewrite(must(node_files::files_with_secrets(node.source, place, wanted))));
   if (change.which == SharedSecret::kStore) call_own_store(node, "/matriarch/store/reload");
   return {};
 }
 
 FilesChanged change_console_password(const Node& node, const NewPassword& next) {
   if (!node.settings.pgbouncer.password.empty())
-    must(setup::rewrite(must(setup::files_with_secrets(node.source, kConsolePassword, {next.password, ""}))));
+    must(node_files::rewrite(must(node_files::files_with_secrets(node.source, kConsolePassword, {next.password, ""}))));
   return {};
 }
 

@@ -6,12 +6,12 @@
 #include "model/json_merge.hpp"
 #include "model/json_text.hpp"
 #include "model/masks.hpp"
+#include "node_files/own_files.hpp"
+#include "node_files/yaml_edit.hpp"
 #include "operations/model/server_steps.hpp"
 #include "operations/steps/steps.hpp"
 #include "settings/effective.hpp"
 #include "settings/store_section.hpp"
-#include "setup/own_files.hpp"
-#include "setup/yaml_edit.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
@@ -37,17 +37,18 @@ struct StoreFile {
 };
 
 StoreFile store_file(const Node& node, const settings::Loaded& loaded) {
-  const std::string in_use = settings::store_section_of(loaded.raw), path = setup::home_of(node.source, loaded, in_use);
+  const std::string in_use = settings::store_section_of(loaded.raw),
+                    path = node_files::home_of(node.source, loaded, in_use);
   if (!node.why_files_are_closed.empty()) return {path, std::unexpected(node.why_files_are_closed)};
   for (const auto& [key, origin] : loaded.origins) {
     const std::string top = key.substr(0, key.find('.'));
     const bool is_of_a_store =
         top == in_use || top == settings::store_section_of(loaded.other) || top == settings::kNextStore;
-    if (is_of_a_store && setup::home_of(node.source, loaded, key) != path)
+    if (is_of_a_store && node_files::home_of(node.source, loaded, key) != path)
       return {path, std::unexpected(fmt::format("{} is set in {}", key, origin))};
   }
-  auto text = setup::read_own_configuration(node.source, path);
-  if (text && !setup::without_section(setup::with_sections(*text, {{"trial", 1}}).value_or(""), in_use))
+  auto text = node_files::read_own_configuration(node.source, path);
+  if (text && !node_files::without_section(node_files::with_sections(*text, {{"trial", 1}}).value_or(""), in_use))
     return {path, std::unexpected(std::string("its YAML cannot be changed line by line"))};
   return {path, std::move(text)};
 }
@@ -134,10 +135,10 @@ void add_next_store(const Node& node, const NextStore& next) {
   const StoreFile file = store_file(node, loaded);
   const std::string to = next.to, text = must(file.text);
   const auto changed =
-      setup::with_sections(setup::without_section(text, std::string(settings::kNextStore)).value_or(text),
-                           {{settings::kNextStore, to}, {to, next_section(node, loaded, next)}});
+      node_files::with_sections(node_files::without_section(text, std::string(settings::kNextStore)).value_or(text),
+                                {{settings::kNextStore, to}, {to, next_section(node, loaded, next)}});
   if (!changed) throw Failure("no section can be appended to its file");
-  must(setup::rewrite({{file.path, *changed}}));
+  must(node_files::rewrite({{file.path, *changed}}));
 }
 
 // No renewal of a password would reach the one in a comment.
@@ -159,12 +160,12 @@ void drop_other_store(const Node& node, const KeptStore& kept) {
   std::string before = must(file.text);
   const std::string outdated = former_line(before, kept.keep);
   if (!outdated.empty()) before.erase(before.find(outdated), outdated.size() + 1);
-  auto text = setup::without_section(
+  auto text = node_files::without_section(
       before, other,
       loaded.has_moved ? former_mark(other) + model::write_json(keys_to_remember(loaded.other.at(other))) : "");
-  if (text) text = setup::without_section(*text, std::string(settings::kNextStore));
+  if (text) text = node_files::without_section(*text, std::string(settings::kNextStore));
   if (!text) throw Failure(fmt::format("remove {} and {} from {} by hand", other, settings::kNextStore, file.path));
-  must(setup::rewrite({{file.path, *text}}));
+  must(node_files::rewrite({{file.path, *text}}));
 }
 
 }  // namespace

@@ -5,9 +5,9 @@
 #include "model/json_fields.hpp"
 #include "model/masks.hpp"
 #include "model/neighbours.hpp"
+#include "node_files/backup_repository.hpp"
 #include "operations/tables/kinds.hpp"
 #include "operations/tables/repository.hpp"
-#include "setup/backup_repository.hpp"
 
 namespace matriarch::operations {
 namespace backup {
@@ -61,7 +61,7 @@ bool names_repository(const Operation& operation) {
 json::object configuration_with_backups(const Turn& turn, const json::object& schedule = {}) {
   const std::string& stanza = backup_of(turn).stanza;
   const json::object before = turn.configuration();
-  json::object wanted = setup::with_backups(before, stanza, schedule);
+  json::object wanted = node_files::with_backups(before, stanza, schedule);
   wanted.at("matriarch").at("backup").as_object().erase("drill_of");
   const std::string command = text_at(object_at(object_at(wanted, "postgresql"), "parameters"), "archive_command");
   if (!mentions(command, "pgbackrest") || !mentions(command, stanza))
@@ -135,8 +135,8 @@ Rows make_options() {
           ask(step::kTellRepository, kWhoHasNewestFile).then([](Turn& turn) {
             Unwritten& own = turn.operation.unwritten;
             const Options former = turn.result(step::kTellRepository);
-            const auto options =
-                setup::repository_options({backup_of(turn).place, own.repository_options}, own.environment, former);
+            const auto options = node_files::repository_options({backup_of(turn).place, own.repository_options},
+                                                                own.environment, former);
             if (!options) throw Failure(options.error());
             if (model::has_secrets(*options)) keep_keys_off_the_network(turn, present(turn, turn.operation.all()));
             own.options = *options;

@@ -11,11 +11,11 @@
 #include "model/host_port.hpp"
 #include "model/member_view.hpp"
 #include "model/routers.hpp"
+#include "node_files/authorities.hpp"
+#include "node_files/passwords.hpp"
 #include "operations/tables/kinds.hpp"
 #include "operations/tables/members.hpp"
 #include "operations/tables/rotation.hpp"
-#include "setup/authorities.hpp"
-#include "setup/passwords.hpp"
 
 namespace matriarch::operations {
 namespace renewal {
@@ -255,7 +255,7 @@ Rows offer_secret() {
 Rows new_api_password() {
   constexpr SharedSecret kApi = SharedSecret::kApi;
   const auto keep_new = [](Turn& turn) {
-    turn.operation.unwritten.kept_mark = setup::mark_of(turn.operation.unwritten.secret);
+    turn.operation.unwritten.kept_mark = node_files::mark_of(turn.operation.unwritten.secret);
   };
   return {offer_secret<kApi>().then(keep_new), use_kept_secret<kApi, false>(),
           use_kept_secret<kApi, true>().then([](Turn& turn) { turn.say("The API has a new password"); })};
@@ -272,7 +272,7 @@ Rows offer_authority() {
   const auto made = [](const Turn& turn) { return turn.operation.unwritten.authority; };
   return {ask(step::kMakeAuthority, kOne).then(keep),
           ask(step::kOfferAuthority, kAllSafely, +made).then([](Turn& turn) {
-            renewal_of(turn).authority = setup::authority_mark(turn.operation.unwritten.authority.file);
+            renewal_of(turn).authority = node_files::authority_mark(turn.operation.unwritten.authority.file);
           })};
 }
 

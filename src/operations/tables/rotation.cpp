@@ -11,9 +11,9 @@
 
 #include "model/json_text.hpp"
 #include "model/other_site.hpp"
+#include "node_files/passwords.hpp"
 #include "operations/tables/kinds.hpp"
 #include "operations/tables/members.hpp"
-#include "setup/passwords.hpp"
 
 namespace matriarch::operations {
 namespace rotation {
@@ -263,7 +263,7 @@ void note_earlier_rotation(Turn& turn) {
     if (member == rotation.taking_part.end()) continue;
     turn.say(user + ": that finishes an earlier rotation");
     if (!rotation.has_chosen_password ||
-        setup::mark_of(turn.operation.unwritten.secret) == about(turn, *member, user).next)
+        node_files::mark_of(turn.operation.unwritten.secret) == about(turn, *member, user).next)
       std::erase(rotation.fresh, user);
   }
 }

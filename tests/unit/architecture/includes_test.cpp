@@ -36,15 +36,17 @@ const std::map<std::string, Rooms> kMayInclude{
     {"rest", {"model", "succession", "ports", "net"}},
     {"settings", {"model"}},
     {"host", {"model", "settings", "system"}},
-    {"setup", {"model", "settings", "host", "net", "system"}},
-    {"operations", {"model", "ports", "agent", "checks", "settings", "host", "setup", "store", "net", "postgres", "system"}},
+    {"node_files", {"model", "settings", "host", "net", "system"}},
+    {"operations", {"model", "ports", "agent", "checks", "settings", "host", "node_files", "store", "net", "postgres", "system"}},
     {"checks", {"model", "succession", "rules", "settings"}},
-    {"routers", {"model", "ports", "settings", "host", "net", "system"}},
-    {"ctl", {"routers", "model", "ports", "rules", "checks", "operations", "store", "peers", "settings", "host", "setup", "net", "system"}},
+    {"client", {"model", "ports", "checks", "operations", "store", "settings", "host", "node_files", "net", "system"}},
+    {"routers", {"model", "ports", "client", "settings", "host", "node_files", "net", "system"}},
+    {"setup", {"model", "checks", "client", "operations", "routers", "settings", "host", "node_files", "net", "system"}},
+    {"ctl", {"model", "ports", "rules", "checks", "client", "operations", "routers", "setup", "store", "peers", "settings", "host", "node_files", "net", "system"}},
     {"tools", {"model", "net", "postgres", "system"}},
-    {"node", {"model", "ports", "agent", "checks", "ctl", "operations", "store", "postgres", "rest", "runtime", "guardian", "settings", "host", "setup", "net", "system"}},
-    {"pod", {"model", "checks", "consensus", "ctl", "node", "operations", "ports", "postgres", "settings", "store", "host", "setup", "net", "system"}},
-    {"main", {"pod", "node", "system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "poolers", "peers", "guardian", "runtime", "rest", "settings", "host", "setup", "checks", "ctl", "operations", "tools"}},
+    {"node", {"model", "ports", "agent", "checks", "client", "operations", "setup", "store", "postgres", "rest", "runtime", "guardian", "settings", "host", "node_files", "net", "system"}},
+    {"pod", {"model", "checks", "consensus", "node", "operations", "setup", "ports", "postgres", "settings", "store", "host", "node_files", "net", "system"}},
+    {"main", {"pod", "node", "system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "poolers", "peers", "guardian", "runtime", "rest", "settings", "host", "node_files", "checks", "client", "setup", "ctl", "operations", "tools"}},
 };
 
 struct Include {
@@ -80,6 +82,10 @@ TEST(Architecture, NoArrowTurnsBack) {
     ASSERT_TRUE(kMayInclude.contains(include.room)) << include.room << " is a room that nobody drew into the plan";
     EXPECT_TRUE(kMayInclude.at(include.room).contains(target)) << include.file << " includes " << include.path;
   }
+}
+
+TEST(Architecture, OnlyMainStandsOnTheCommandLine) {
+  for (const auto& [room, included] : kMayInclude) EXPECT_EQ(included.contains("ctl"), room == "main") << room;
 }
 
 // Header and source of one name are one file here: "postgres/start".

@@ -25,15 +25,16 @@ const std::vector<Way> kWays{
      "postgres/process/(direct_launcher|server_log|server_process)|"
      "operations/steps/(server/private_server|backup/pgbackrest)"},
     {"QuotingForAShell", R"("\(?'\\\\?'')", R"(replace_all(word, "'", "'\\''");)", ".*", "model/shell_word"},
-    {"Waiting", R"((this_thread::|context_?\.)sleep_for\(|\b(usleep|nanosleep)\()", "context.sleep_for(1s);", ".*",
+    {"Waiting", R"((this_thread::|(context|client)_?\.)sleep_for\(|\b(usleep|nanosleep)\()", "context.sleep_for(1s);",
+     ".*",
      "system/wait|"
-     "ctl/(commands/events|routing/router_world|showing/watch)|"  // loops without an end
-     "operations/steps/(backup/pgbackrest|restore/recovery)|"     // a pause before another attempt
-     "pod/follower|"                                              // for a reload, of which nothing tells
+     "ctl/(commands/events|showing/watch)|routers/follower|"   // loops without an end
+     "operations/steps/(backup/pgbackrest|restore/recovery)|"  // a pause before another attempt
+     "pod/follower|"                                           // for a reload, of which nothing tells
      "runtime/(guarded_postmaster|journal)|system/interface_address"},
     {"BlockingOnACoroutine", R"(\.run_one\(\))", "while (!result) io.run_one();", ".*",
      "net/blocking|"
-     "consensus/survivors|ctl/(context|operations/command_services)"},  // these wait for several, or for a time
+     "consensus/survivors|client/(client|operations/command_services)"},  // these wait for several, or for a time
     {"BackingOff", R"(std::(min|clamp)(<[\w:]+>)?\((2 \* [\w>-]*(pause|rest|delay)|[\w>-]*(pause|rest|delay)_? \* 2))",
      "rest = std::min(rest * 2, kLongest);", ".*", "model/backoff"},
     {"ReadingAField",
@@ -66,9 +67,17 @@ const std::vector<Way> kWays{
      "operations/steps/backup/archived_(wal|line)|operations/model/operation|"
      // of pgBackRest, PgBouncer, the stores, systemd and the kernel:
      "operations/steps/(node|backup/pgbackrest(_output)?)|poolers/pgbouncers|"
-     "store/(etcd/(failure|client)|consul/(wire|service))|ctl/reaching/store_members|host/systemd|system/cgroup|"
+     "store/(etcd/(failure|client)|consul/(wire|service))|client/store_members|host/systemd|system/cgroup|"
      // of what an operator must type, and of the documented values of `status --json`:
      "ctl/commands/remove|rest/commands"},
+    {"TalkingToTheOperator", R"(\bstd::(cin|cout|cerr|[io]stream)\b|fmt::print\(|\b(isatty|f?printf|f?puts)\()",
+     R"(fmt::print(stderr, "Warning: {}", why);)", "client/.*|setup/.*|routers/.*|node_files/.*|host/.*", ""},
+    {"ThrowingAFailure", R"(\bthrow (std::|"))", R"(throw std::runtime_error("it is mounted");)", ".*", ""},
+    // What keeps a node running returns its failures, so that none can pass a caller unseen.
+    {"ReturningAFailure", R"(\bthrow (model::)?Failure\b|\bmodel::must\b)", "model::must(written);", ".*",
+     "model/failure|(client|ctl|main|operations|pod|routers|setup)/.*|"
+     // These catch what they throw, and return it.
+     "postgres/files/(kept_wal|server_files|side_directory|workplace)|consensus/membership/identity"},
     {"TakingABaseBackup", R"("--pgdata=" \+ .*"(--wal-method|-X))", R"({"--pgdata=" + into, "-X", "stream"})", ".*",
      "postgres/formats/tool_options"},
 };

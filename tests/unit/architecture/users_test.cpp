@@ -61,7 +61,7 @@ TEST(Users, EveryMethodOfAPortIsCalled) {
   const std::string ports = sources_of({"ports"});
   EXPECT_GT(found_in(ports, kVirtual).size(), 50u) << "the ports were not understood";
   // Whoever implements a port calls no other, so a call within these rooms is one of a user.
-  EXPECT_THAT(unused_methods(ports, sources_of({"agent", "rest", "ctl", "operations", "node", "main"})),
+  EXPECT_THAT(unused_methods(ports, sources_of({"agent", "rest", "client", "ctl", "operations", "node", "main"})),
               testing::IsEmpty());
   EXPECT_THAT(unused_methods("virtual int used() = 0;\nvirtual void planted(int x) = 0;", "port.used()"),
               testing::ElementsAre("planted"));

@@ -1,4 +1,4 @@
-#include "ctl/reaching/api_view.hpp"
+#include "client/api_view.hpp"
 
 #include <gmock/gmock.h>
 
@@ -28,7 +28,7 @@ model::Cluster synchronous_cluster() {
   return cluster;
 }
 
-ApiDocuments documents_of(const model::Cluster& cluster) {
+client::ApiDocuments documents_of(const model::Cluster& cluster) {
   return {.patroni = {{"database_system_identifier", *cluster.initialize}},
           .cluster = rest::cluster_document(cluster, "orders"),
           .config = cluster.config->document,
@@ -37,7 +37,7 @@ ApiDocuments documents_of(const model::Cluster& cluster) {
 
 TEST(ApiView, ShowsWhatTheStoreWouldShow) {
   const auto cluster = synchronous_cluster();
-  const auto seen = store::layout::read_cluster(records_of(documents_of(cluster)), model::Revision{1});
+  const auto seen = store::layout::read_cluster(client::records_of(documents_of(cluster)), model::Revision{1});
   const auto expected = model::describe_members(cluster), found = model::describe_members(seen);
   ASSERT_EQ(found.size(), expected.size());
   for (std::size_t i = 0; i < expected.size(); ++i) {
@@ -81,7 +81,7 @@ class ByApi : public testing::Test {
     return desk_.run(std::move(words));
   }
 
-  ApiDocuments documents_ = documents_of(synchronous_cluster());
+  client::ApiDocuments documents_ = documents_of(synchronous_cluster());
   Desk desk_;
 };
 

@@ -2,7 +2,7 @@
 #include <fstream>
 
 #include "ctl/commands/commands.hpp"
-#include "ctl/routing/monitoring_files.hpp"
+#include "ctl/showing/monitoring_files.hpp"
 #include "model/json_text.hpp"
 #include "unit/ctl/desk.hpp"
 #include "unit/document.hpp"

@@ -176,7 +176,7 @@ class Queries : public Commands {
   }
   std::vector<std::string> asked;
   std::map<std::string, std::string> last;
-  std::expected<StatementAnswer, StatementFailure> outcome = StatementAnswer{
+  std::expected<client::StatementAnswer, client::StatementFailure> outcome = client::StatementAnswer{
       .columns = {"a", "b"}, .rows = {{1, nullptr}, {true, "x"}}, .tag = "SELECT 2"};
 };
 
@@ -212,10 +212,10 @@ TEST_F(Queries, CheckWhatTheServerIs) {
 }
 
 TEST_F(Queries, FailuresAreRowsForPatronisToolAndErrorsForOurs) {
-  outcome = std::unexpected(StatementFailure{.at = StatementFailure::At::kStatement, .sqlstate = "42601", .what = "syntax error"});
+  outcome = std::unexpected(client::StatementFailure{.at = client::StatementFailure::At::kStatement, .sqlstate = "42601", .what = "syntax error"});
   EXPECT_EQ(desk.run({"query", "-c", "x"}), 0);
   EXPECT_THAT(desk.out, ::testing::EndsWith("\tERROR, SQLSTATE: 42601\n"));
-  outcome = std::unexpected(StatementFailure{.what = "refused"});
+  outcome = std::unexpected(client::StatementFailure{.what = "refused"});
   EXPECT_EQ(desk.run({"query", "-c", "x", "-r", "replica"}), 0);
   EXPECT_THAT(desk.out, ::testing::EndsWith("\tNo connection to role 'replica' is available\n"));
   EXPECT_EQ(asked.size(), 2u);
@@ -223,7 +223,7 @@ TEST_F(Queries, FailuresAreRowsForPatronisToolAndErrorsForOurs) {
   EXPECT_EQ(desk.run({"query", "-c", "x", "-r", "replica"}), 1);
   EXPECT_GT(asked.size(), 3u);  // the next one of the role
   EXPECT_THAT(desk.err, HasSubstr("refused"));
-  outcome = StatementAnswer{.columns = {}, .rows = {}, .tag = "INSERT 0 1"};
+  outcome = client::StatementAnswer{.columns = {}, .rows = {}, .tag = "INSERT 0 1"};
   EXPECT_EQ(desk.run({"query", "-c", "x"}), 0);
   EXPECT_EQ(desk.out, "INSERT 0 1\n");
 }
@@ -841,7 +841,7 @@ TEST_F(Commands, WithoutAMajorityThisNodeExplains) {
   desk.environment = {{"PATRONI_SCOPE", "orders"}, {"PATRONI_NAME", "pg-a"}, {"MATRIARCH_EMBEDDED_ADVERTISE", "192.0.2.11:7400"},
                       {"PATRONI_RESTAPI_LISTEN", "192.0.2.11:8008"}, {"PATRONI_RESTAPI_CONNECT_ADDRESS", "192.0.2.11:8008"}};
   desk.shelf.failure = ports::StoreError{ports::StoreFailure::kUnreachable, "etcdserver: no leader"};
-  desk.embedded.status = []() -> StoreAnswer<boost::json::value> {
+  desk.embedded.status = []() -> client::StoreAnswer<boost::json::value> {
     return object(R"({"has_leader":false,"members":[{"name":"pg-a","address":"h1:7400","role":"voter","alive":true},{"name":"pg-b","address":"h2:7400","role":"voter","alive":false}]})");
   };
   desk.answer = [](const Call& call) -> std::optional<net::HttpResponse> {
@@ -861,7 +861,7 @@ TEST_F(Commands, WithoutAMajorityThisNodeExplains) {
   EXPECT_EQ(desk.run({"-k", "-c", file, "why-no-leader"}), 2) << desk.err;
   EXPECT_THAT(desk.out, HasSubstr("matriarch -c '" + file + "' -k store status"));
   desk.answer = [](const Call&) -> std::optional<net::HttpResponse> { return std::nullopt; };
-  desk.embedded.status = []() -> StoreAnswer<boost::json::value> { return std::unexpected(std::string("no socket")); };
+  desk.embedded.status = []() -> client::StoreAnswer<boost::json::value> { return std::unexpected(std::string("no socket")); };
   EXPECT_EQ(desk.run({"why-no-leader"}), 3);
   EXPECT_EQ(desk.run({"why"}), 1);
 }

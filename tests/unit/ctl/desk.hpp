@@ -92,8 +92,8 @@ class Desk {
   std::function<std::optional<net::HttpResponse>(const Call&)> answer = [](const Call&) { return net::HttpResponse{.status = 200, .body = "ok"}; };
   std::map<std::string, std::string> environment{{"PATRONI_SCOPE", "orders"}, {"PATRONI_ETCD3_HOSTS", "127.0.0.1:2379"}, {"HOME", "/nonexistent"}};
   std::string program = "patronictl";
-  StoreOperations embedded;  // of `store`
-  RunStatement statement;    // of `query`
+  client::StoreOperations embedded;  // of `store`
+  client::RunStatement statement;    // of `query`
   std::string out, err;
 
   int run(std::vector<std::string> arguments, const std::string& input = {}) {
@@ -118,7 +118,7 @@ class Desk {
   std::string opened;
 
  private:
-  class Calls final : public MemberCalls {
+  class Calls final : public client::MemberCalls {
    public:
     explicit Calls(Desk& desk) : desk_(desk) {}
     asio::awaitable<net::NetResult<net::HttpResponse>> call(Call call) override {

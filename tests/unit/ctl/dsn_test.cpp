@@ -5,8 +5,8 @@
 #include <memory>
 
 #include "ctl/failure.hpp"
-#include "ctl/routing/driver_needs.hpp"
 #include "model/json_text.hpp"
+#include "routers/driver_needs.hpp"
 #include "unit/ctl/desk.hpp"
 
 namespace matriarch::ctl {
@@ -19,7 +19,7 @@ using testing::HasSubstr;
 using testing::Not;
 using testing::StartsWith;
 
-WayIn two_members(Wanted wanted = Wanted::kPrimary) {
+routers::WayIn two_members(routers::WantedServer wanted = routers::WantedServer::kPrimary) {
   return {.addresses = {{"db1", 5432}, {"db2", 5432}}, .wanted = wanted};
 }
 
@@ -37,13 +37,14 @@ std::vector<model::Router> routers_of_site() {
       {"a-direct", RouterKind::kDirect, {"a", 0}}};
 }
 
-WayIn through(const char* name, std::optional<PoolMode> pool = {}, Wanted wanted = Wanted::kPrimary) {
-  return way_in_named(name, pool, routers_of_site(), two_members(wanted));
+routers::WayIn through(const char* name, std::optional<PoolMode> pool = {},
+                       routers::WantedServer wanted = routers::WantedServer::kPrimary) {
+  return routers::way_in_named(name, pool, routers_of_site(), two_members(wanted));
 }
 
-std::vector<std::string> notes_for(const SqlClient& client, const WayIn& way) {
+std::vector<std::string> notes_for(const routers::SqlClient& client, const routers::WayIn& way) {
   std::vector<std::string> codes;
-  for (const DriverNote& note : needs_of(client, way).notes) codes.push_back(note.code);
+  for (const routers::DriverNote& note : routers::needs_of(client, way).notes) codes.push_back(note.code);
   return codes;
 }
 
@@ -58,33 +59,34 @@ std::map<std::string, std::string> read_by_libpq(const std::string& text) {
 }
 
 TEST(Dsn, NamesAllRoutersOfAProgramThatOtherHostsReach) {
-  EXPECT_THAT(connection_string({}, through("haproxy")), StartsWith("host=a,b port=5000,6000 "));
-  EXPECT_THAT(connection_string({}, through("c-haproxy")), StartsWith("host=127.0.0.1 port=5000 "));
-  EXPECT_THAT(connection_string({}, through("b-haproxy", {}, Wanted::kStandby)),
+  EXPECT_THAT(routers::connection_string({}, through("haproxy")), StartsWith("host=a,b port=5000,6000 "));
+  EXPECT_THAT(routers::connection_string({}, through("c-haproxy")), StartsWith("host=127.0.0.1 port=5000 "));
+  EXPECT_THAT(routers::connection_string({}, through("b-haproxy", {}, routers::WantedServer::kStandby)),
               StartsWith("host=b port=6001 target_session_attrs=any"));
-  EXPECT_THAT(connection_string({.use = Use::kJdbc}, through("direct")), HasSubstr("//db1:5432,db2:5432/"));
-  EXPECT_THROW(through("pgbouncer", {}, Wanted::kStandby), Failure);
-  EXPECT_THROW(connection_string({.use = Use::kSubscription}, through("pgbouncer")), Failure);
+  EXPECT_THAT(routers::connection_string({.use = routers::Use::kJdbc}, through("direct")),
+              HasSubstr("//db1:5432,db2:5432/"));
+  EXPECT_THROW(through("pgbouncer", {}, routers::WantedServer::kStandby), Failure);
+  EXPECT_THROW(routers::connection_string({.use = routers::Use::kSubscription}, through("pgbouncer")), Failure);
   EXPECT_THROW(through("vip"), Failure);
 }
 
 TEST(Dsn, NeverMixesPoolsAndPrefersSessions) {
-  EXPECT_THAT(connection_string({}, through("pgbouncer")),
+  EXPECT_THAT(routers::connection_string({}, through("pgbouncer")),
               AllOf(StartsWith("host=b port=6432 "), HasSubstr("sslmode=require")));
-  EXPECT_THAT(connection_string({}, through("pgbouncer", PoolMode::kTransaction)),
+  EXPECT_THAT(routers::connection_string({}, through("pgbouncer", PoolMode::kTransaction)),
               StartsWith("host=a,b port=6432,6433 "));
   const std::vector only_transactions{routers_of_site().at(3)};
-  EXPECT_TRUE(way_in_named("pgbouncer", {}, only_transactions, two_members()).pools_transactions());
-  EXPECT_THROW(way_in_named("pgbouncer", PoolMode::kSession, only_transactions, two_members()), Failure);
+  EXPECT_TRUE(routers::way_in_named("pgbouncer", {}, only_transactions, two_members()).pools_transactions());
+  EXPECT_THROW(routers::way_in_named("pgbouncer", PoolMode::kSession, only_transactions, two_members()), Failure);
   EXPECT_THROW(through("haproxy", PoolMode::kSession), Failure);
 }
 
 TEST(Dsn, NoStringLimitsAQueryOrABatchWhereTheWayFreesItsClients) {
-  for (const std::string_view name : names_of_uses()) {
+  for (const std::string_view name : routers::names_of_uses()) {
     for (const char* way : {"haproxy", "direct"}) {
-      const SqlClient client{.use = parse_use(name).value_or(Use::kApp)};
-      if (client.use == Use::kNode && through(way).kind == WayIn::kMembers) continue;
-      EXPECT_THAT(connection_string(client, through(way)),
+      const routers::SqlClient client{.use = routers::parse_use(name).value_or(routers::Use::kApp)};
+      if (client.use == routers::Use::kNode && through(way).kind == routers::WayIn::kMembers) continue;
+      EXPECT_THAT(routers::connection_string(client, through(way)),
                   AllOf(Not(HasSubstr("tcp_user")), Not(HasSubstr("socketT"))));
       EXPECT_THAT(notes_for(client, through(way)), Not(testing::Contains("hangs_at_lost_host")));
     }
@@ -92,30 +94,31 @@ TEST(Dsn, NoStringLimitsAQueryOrABatchWhereTheWayFreesItsClients) {
 }
 
 TEST(Dsn, TurnsPreparedStatementsOffOnlyInATransactionPool) {
-  const auto said = [](Use use, PoolMode pool) {
-    const WayIn way = through("pgbouncer", pool);
-    return connection_string({.use = use}, way) + model::write_json(needs_of({.use = use}, way).arguments);
+  const auto said = [](routers::Use use, PoolMode pool) {
+    const routers::WayIn way = through("pgbouncer", pool);
+    return routers::connection_string({.use = use}, way) +
+           model::write_json(routers::needs_of({.use = use}, way).arguments);
   };
-  for (const auto& [use, need] : {std::pair(Use::kJdbc, "prepareThreshold=0"),
-                                  {Use::kPsycopg, "prepare_threshold"},
-                                  {Use::kAsyncpg, "statement_cache_size"},
-                                  {Use::kDjango, "DISABLE_SERVER_SIDE_CURSORS"},
-                                  {Use::kPgx, "default_query_exec_mode=cache_describe"},
-                                  {Use::kPgx4, "statement_cache_mode=describe"}}) {
+  for (const auto& [use, need] : {std::pair(routers::Use::kJdbc, "prepareThreshold=0"),
+                                  {routers::Use::kPsycopg, "prepare_threshold"},
+                                  {routers::Use::kAsyncpg, "statement_cache_size"},
+                                  {routers::Use::kDjango, "DISABLE_SERVER_SIDE_CURSORS"},
+                                  {routers::Use::kPgx, "default_query_exec_mode=cache_describe"},
+                                  {routers::Use::kPgx4, "statement_cache_mode=describe"}}) {
     EXPECT_THAT(said(use, PoolMode::kTransaction), HasSubstr(need));
     EXPECT_THAT(said(use, PoolMode::kSession), Not(HasSubstr(need)));
   }
 }
 
 TEST(Dsn, LibpqReadsEveryNameBackFromKeywordsAndFromAUrl) {
-  WayIn way = two_members();
+  routers::WayIn way = two_members();
   for (const char* second_host : {"db2", "fd00::2"}) {
     way.addresses.back().host = second_host;
     for (int byte = 1; byte < 256; ++byte) {
       const std::string name = std::string("a%2F") + static_cast<char>(byte) + "b";
-      for (const Use use : {Use::kApp, Use::kUrl}) {
-        auto read =
-            read_by_libpq(connection_string({.use = use, .user = name, .database = name, .authority = name}, way));
+      for (const routers::Use use : {routers::Use::kApp, routers::Use::kUrl}) {
+        auto read = read_by_libpq(
+            routers::connection_string({.use = use, .user = name, .database = name, .authority = name}, way));
         EXPECT_THAT((std::vector{read["user"], read["dbname"], read["sslrootcert"]}), testing::Each(name));
         EXPECT_EQ(read["host"], std::string("db1,") + second_host);
       }

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "ctl/failure.hpp"
-#include "ctl/routing/monitoring_files.hpp"
+#include "ctl/showing/monitoring_files.hpp"
 #include "rest/metrics.hpp"
 #include "routers/files.hpp"
 #include "settings/yaml.hpp"

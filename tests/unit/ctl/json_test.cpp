@@ -53,7 +53,7 @@ class Json : public testing::Test {
   }
 
   Desk desk;
-  inline static std::expected<StatementAnswer, StatementFailure> outcome;
+  inline static std::expected<client::StatementAnswer, client::StatementFailure> outcome;
 };
 
 // Each changes something, and asks nothing.
@@ -241,13 +241,13 @@ TEST_F(Json, VersionsNameTheAgent) {
 }
 
 TEST_F(Json, QueriesGiveRowsOrAnError) {
-  outcome = StatementAnswer{.columns = {"a", "b"}, .rows = {{1, nullptr}}, .tag = "SELECT 1"};
+  outcome = client::StatementAnswer{.columns = {"a", "b"}, .rows = {{1, nullptr}}, .tag = "SELECT 1"};
   EXPECT_EQ(desk.run({"query", "-c", "x", "--json"}), 0);
   EXPECT_EQ(desk.out, "[{\"a\": 1, \"b\": null}]\n");
-  outcome = StatementAnswer{.columns = {}, .rows = {}, .tag = "INSERT 0 1"};
+  outcome = client::StatementAnswer{.columns = {}, .rows = {}, .tag = "INSERT 0 1"};
   EXPECT_EQ(desk.run({"query", "-c", "x", "--json"}), 0);
   EXPECT_EQ(desk.out, "[]\n");
-  outcome = std::unexpected(StatementFailure{.what = "refused"});
+  outcome = std::unexpected(client::StatementFailure{.what = "refused"});
   desk.program = "patronictl";
   EXPECT_EQ(desk.run({"query", "-c", "x", "--json"}), 1);
   EXPECT_THAT(desk.out, HasSubstr(R"("error": "No connection is available")"));

@@ -20,25 +20,25 @@ class StoreCommand : public testing::Test {
   StoreCommand() {
     desk.program = "matriarch";
     desk.environment = {{"PATRONI_SCOPE", "orders"}, {"PATRONI_NAME", "n1"}, {"PATRONI_EMBEDDED_DATA_DIR", "/var/lib/x.consensus"}, {"HOME", "/nonexistent"}};
-    desk.embedded.status = [this]() -> StoreAnswer<json::value> { return status; };
+    desk.embedded.status = [this]() -> client::StoreAnswer<json::value> { return status; };
     desk.embedded.render_status = [](const json::value&) { return std::string("for people\n"); };
     desk.embedded.add = note("add");
     desk.embedded.remove = note("remove");
     desk.embedded.restore = [this](const std::string& file, bool all_keys) { return note(all_keys ? "restore all" : "restore")(file); };
-    desk.embedded.check_snapshot = [this](const std::string&) -> StoreAnswer<void> { return trouble ? std::unexpected(*trouble) : StoreAnswer<void>(); };
-    desk.embedded.snapshot = [this](const std::string& file) -> StoreAnswer<std::size_t> {
+    desk.embedded.check_snapshot = [this](const std::string&) -> client::StoreAnswer<void> { return trouble ? std::unexpected(*trouble) : client::StoreAnswer<void>(); };
+    desk.embedded.snapshot = [this](const std::string& file) -> client::StoreAnswer<std::size_t> {
       done.push_back("snapshot " + file);
       return 42u;
     };
-    desk.embedded.check_recovery = [this]() -> StoreAnswer<void> { return trouble ? std::unexpected(*trouble) : StoreAnswer<void>(); };
-    desk.embedded.objection_to_recovery = [this]() -> StoreAnswer<std::string> { return objection; };
-    desk.embedded.recover = [this]() -> StoreAnswer<void> {
+    desk.embedded.check_recovery = [this]() -> client::StoreAnswer<void> { return trouble ? std::unexpected(*trouble) : client::StoreAnswer<void>(); };
+    desk.embedded.objection_to_recovery = [this]() -> client::StoreAnswer<std::string> { return objection; };
+    desk.embedded.recover = [this]() -> client::StoreAnswer<void> {
       done.push_back("recover");
       return {};
     };
   }
-  std::function<StoreAnswer<void>(const std::string&)> note(const std::string& what) {
-    return [this, what](const std::string& about) -> StoreAnswer<void> {
+  std::function<client::StoreAnswer<void>(const std::string&)> note(const std::string& what) {
+    return [this, what](const std::string& about) -> client::StoreAnswer<void> {
       if (trouble) return std::unexpected(*trouble);
       done.push_back(what + " " + about);
       return {};

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "ctl/showing/output.hpp"
-#include "ctl/reaching/roles.hpp"
+#include "client/roles.hpp"
 #include "ctl/showing/text_width.hpp"
 #include "unit/ctl/sample.hpp"
 
@@ -40,7 +40,7 @@ TEST(Roles, ChooseMembers) {
   auto cluster = sample_cluster();
   const auto chosen = [&](const char* role) {
     std::string names;
-    for (const auto* member : members_with(cluster, *parse_role(role))) names += member->name.text.back();
+    for (const auto* member : client::members_with(cluster, *client::parse_role(role))) names += member->name.text.back();
     return names;
   };
   EXPECT_EQ(chosen("leader"), "a");
@@ -49,12 +49,12 @@ TEST(Roles, ChooseMembers) {
   EXPECT_EQ(chosen("replica"), "bcd");
   EXPECT_EQ(chosen("standby"), "bcd");
   EXPECT_EQ(chosen("any"), "abcd");
-  EXPECT_FALSE(parse_role("master"));
+  EXPECT_FALSE(client::parse_role("master"));
   cluster.members[model::MemberName("pg-a")].role = "";
   EXPECT_EQ(chosen("standby-leader"), "a") << "only other roles exclude";
   cluster.leader = model::LeaderKey{model::MemberName("pg-c")};
   std::string names;
-  for (const auto* member : leader_first(cluster)) names += member->name.text.back();
+  for (const auto* member : client::leader_first(cluster)) names += member->name.text.back();
   EXPECT_EQ(names, "cabd");
 }
 

@@ -2,6 +2,7 @@
 #include "operations/model/backup_steps.hpp"
 #include "model/masks.hpp"
 #include "model/timestamp.hpp"
+#include "node_files/backup_repository.hpp"
 #include "operations/steps/backup/archived_line.hpp"
 #include "operations/steps/backup/archived_wal.hpp"
 #include "operations/steps/backup/backup_tool.hpp"
@@ -9,7 +10,6 @@
 #include "operations/steps/steps.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
-#include "setup/backup_repository.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
@@ -18,12 +18,12 @@ namespace {
 ToolFile describe_tool(const Node& node, const ToolQuestion& question) {
   run({"pgbackrest", "version"});
   if (question.awaits_backup) node.lock("backup");
-  const auto file = must(setup::read_backup_file(node.source.environment));
+  const auto file = must(node_files::read_backup_file(node.source.environment));
   return {file.path, file.is_ours, file.has_stanza, file.revision, !model::has_secrets(file.options)};
 }
 
 Options tell_repository(const Node& node) {
-  const auto file = must(setup::read_backup_file(node.source.environment));
+  const auto file = must(node_files::read_backup_file(node.source.environment));
   return file.is_ours ? file.options : json::object();
 }
 
@@ -37,12 +37,12 @@ json::object options_of_server(const Node& node) {
   return server;
 }
 
-setup::BackupConfiguration configuration_in(const Node& node, const ToolOrder& order) {
+node_files::BackupConfiguration configuration_in(const Node& node, const ToolOrder& order) {
   return {order.stanza, order.options.value_or(Options()), options_of_server(node), order.revision};
 }
 
 void configure_tool(const Node& node, const ToolOrder& order) {
-  must(setup::write_backup_file(node.source.environment, configuration_in(node, order)));
+  must(node_files::write_backup_file(node.source.environment, configuration_in(node, order)));
 }
 
 Node with_stanza(Node node, const ToolOrder& order) {
@@ -59,10 +59,10 @@ TriedRepository try_repository(const Node& member, const ToolOrder& order) {
   const Scratch scratch;
   Node node = with_stanza(member, order);
   if (order.options) {
-    const setup::BackupConfiguration configuration = configuration_in(node, order);
-    must(setup::check_backup_file(node.source.environment, configuration));
+    const node_files::BackupConfiguration configuration = configuration_in(node, order);
+    must(node_files::check_backup_file(node.source.environment, configuration));
     const fs::path file = scratch.path() / "pgbackrest.conf";
-    must(system::write_atomically(file, must(setup::text_of(configuration))));
+    must(system::write_atomically(file, must(node_files::text_of(configuration))));
     node.source.environment["PGBACKREST_CONFIG"] = file;
   }
   const auto tool = backup_tool(node);

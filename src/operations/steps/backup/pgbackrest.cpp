@@ -6,12 +6,12 @@
 #include "host/addresses.hpp"
 #include "model/json_fields.hpp"
 #include "model/shell_word.hpp"
+#include "node_files/backup_repository.hpp"
 #include "operations/steps/backup/backup_tool.hpp"
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/archive_command.hpp"
 #include "postgres/formats/text.hpp"
 #include "settings/environment.hpp"
-#include "setup/backup_repository.hpp"
 #include "system/command.hpp"
 #include "system/file.hpp"
 #include "system/proc.hpp"
@@ -101,12 +101,14 @@ class PgBackRest final : public BackupTool {
   json::object lend(const std::string& to) override {
     if (has_repository_host()) return as_seen_from_repository_host();
     end_lending();
-    const std::string address = node_.settings.restapi.connect_address.host, key = must(setup::make_key());
-    const setup::Authority authority = must(setup::make_authority());
-    const setup::Subject subject = host::is_ip_address(address) ? setup::Subject{address, {}}
-                                                                : setup::Subject{node_.settings.name.text, {address}};
+    const std::string address = node_.settings.restapi.connect_address.host, key = must(node_files::make_key());
+    const node_files::Authority authority = must(node_files::make_authority());
+    const node_files::Subject subject = host::is_ip_address(address)
+                                            ? node_files::Subject{address, {}}
+                                            : node_files::Subject{node_.settings.name.text, {address}};
     const fs::path own = node_.run_directory / "lending.pem", said = node_.run_directory / "lending.log";
-    must(system::write_atomically(own, must(setup::sign(must(setup::make_request(key)), subject, authority)) + key));
+    must(system::write_atomically(
+        own, must(node_files::sign(must(node_files::make_request(key)), subject, authority)) + key));
     const system::Fd log(::open(said.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
     const auto server = must(system::spawn(
         {.argv = {"pgbackrest", "server", "--tls-server-address=" + address,
@@ -344,7 +346,7 @@ class PgBackRest final : public BackupTool {
         {.environment = environment_for_server(), .on_error_line = tell_share, .watch = std::move(watch)});
   }
 
-  setup::BackupFile own_file() const { return must(setup::read_backup_file(node_.source.environment)); }
+  node_files::BackupFile own_file() const { return must(node_files::read_backup_file(node_.source.environment)); }
 
   // pgBackRest only warns of an unknown option, and its versions differ in whether that is output or an error.
   void refuse_unknown_options() const {
@@ -378,7 +380,7 @@ class PgBackRest final : public BackupTool {
 
   // With our configuration a repository host is told all it needs; a site's own knows its members.
   Words with_own_options(Words words, const Words& names) const {
-    if (const setup::BackupFile file = own_file(); file.is_ours) add_options(words, "", file.options, names);
+    if (const node_files::BackupFile file = own_file(); file.is_ours) add_options(words, "", file.options, names);
     return words;
   }
 

@@ -8,10 +8,10 @@
 #include <sstream>
 
 #include "model/routers.hpp"
+#include "node_files/passwords.hpp"
 #include "operations/steps/import/closing.hpp"
 #include "operations/steps/router_steps.hpp"
 #include "postgres/formats/text.hpp"
-#include "setup/passwords.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations::importing {
@@ -365,7 +365,7 @@ std::string stamp_of_definitions(Sides& sides) {
   // Those of the closed side change when we copy them.
   if (sides.is_superuser(sides.order.open))
     stamps += first.open().ask_one("SELECT sum(hashtextextended(rolpassword, oid::bigint)) FROM pg_authid");
-  return setup::mark_of(stamps);
+  return node_files::mark_of(stamps);
 }
 
 }  // namespace matriarch::operations::importing

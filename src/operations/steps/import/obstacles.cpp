@@ -3,6 +3,7 @@
 #include <set>
 
 #include "checks/words.hpp"
+#include "node_files/node_file.hpp"
 #include "operations/steps/import/closing.hpp"
 #include "operations/steps/import/definitions.hpp"
 #include "operations/steps/import/findings.hpp"
@@ -10,7 +11,6 @@
 #include "operations/steps/import/replication.hpp"
 #include "operations/steps/import/source_cluster.hpp"
 #include "operations/steps/import/standbys.hpp"
-#include "setup/node_file.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations::importing {
@@ -347,7 +347,7 @@ ImportFindings check_import(const Node& node, const ImportOrder& asked) {
   describe_changes(sides, found);
   check_source_cluster(sides, found);
   found.plan = static_cast<const ImportPlan&>(order);
-  found.plan.key = must(setup::make_password());
+  found.plan.key = must(node_files::make_password());
   plan_settings(sides, found);
   return found;
 }

@@ -4,10 +4,10 @@
 
 #include "net/base64.hpp"
 #include "net/stream_cipher.hpp"
+#include "node_files/node_file.hpp"
 #include "operations/steps/import/work_pool.hpp"
 #include "postgres/connection/host_names.hpp"
 #include "postgres/formats/session_options.hpp"
-#include "setup/node_file.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations::importing {
@@ -363,7 +363,7 @@ void Sides::keep_passwords() const {
     server.ask("CREATE DATABASE matriarch_import TEMPLATE template0");
   Session ours(login(Side::kTarget, kOurName));
   hush(ours);
-  const std::string way_back = must(setup::make_password());
+  const std::string way_back = must(node_files::make_password());
   const auto verifier = ours.connection().encrypt_password(kOurName, way_back, "scram-sha-256");
   if (!verifier) throw Failure("the password for the way back could not be encrypted");
   const std::string kept =

@@ -1,13 +1,13 @@
 // What `create` asks of a repository before there is a node, and the recovery of `create --from-backup`.
 #include "model/json_fields.hpp"
 #include "model/timestamp.hpp"
+#include "node_files/backup_repository.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/restore/backup_configuration.hpp"
 #include "operations/steps/restore/inheritance.hpp"
 #include "operations/steps/restore/recovered.hpp"
 #include "operations/steps/restore/recovery.hpp"
 #include "operations/steps/steps.hpp"
-#include "setup/backup_repository.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
@@ -63,7 +63,7 @@ json::object plan_first(const Node& node, const json::object& arguments) {
     require_tool_for_version(node, recovery.tool());  // then that is the cause
     throw Failure(failure);
   }
-  recovery.require_free_tablespaces(false, node.data() / setup::kRecoveredData);
+  recovery.require_free_tablespaces(false, node.data() / node_files::kRecoveredData);
   return {{"plan", encode(written(recovery.plan()))}, {"ends", ends_of(recovery.archive().contents)}};
 }
 
@@ -101,11 +101,11 @@ Node with_logins(Node node, const std::string& file) {
 // Leaves it in the data directory, for the operator. The agent would take the backup's own file for this cluster's.
 SavedConfiguration former_configuration(const std::optional<SavedConfiguration>& saved, const fs::path& data) {
   if (const fs::path cached = data / "patroni.dynamic.json"; fs::exists(cached))
-    fs::rename(cached, data / setup::kFormerConfiguration);
+    fs::rename(cached, data / node_files::kFormerConfiguration);
   if (const fs::path hba = data / "pg_hba.conf"; fs::exists(hba))
     fs::rename(hba, data / kConfigurationOfBackup / hba.filename());
   if (!saved) return configuration_in_backup(data);
-  must(system::write_atomically(data / setup::kFormerConfiguration, model::write_json(saved->dynamic)));
+  must(system::write_atomically(data / node_files::kFormerConfiguration, model::write_json(saved->dynamic)));
   must(system::write_atomically(data / kConfigurationOfBackup / "postgresql.auto.conf", saved->altered));
   return *saved;
 }
@@ -126,7 +126,7 @@ json::object recover(const Node& host, const json::object& arguments) {
   const Node node = with_logins(host, text_at(arguments, "file_of_logins"));
   const bool is_drill = arguments.at("is_drill") == true;
   PrivateServer server{
-      node.bin_dir(), node.data() / setup::kRecoveredData, node.run_directory / "server",
+      node.bin_dir(), node.data() / node_files::kRecoveredData, node.run_directory / "server",
       arguments.contains("superuser") ? text_at(arguments, "superuser") : node.settings.postgresql.superuser.username};
   Recovery recovery(node, decode<Aim>(arguments));
   server.stop("immediate");  // of a command that was interrupted
@@ -163,7 +163,7 @@ json::object recover(const Node& host, const json::object& arguments) {
   std::ranges::copy(take_over_configuration(recovered, true), std::back_inserter(warnings));
   Inheritance inherited = inherit(recovered, former, is_drill);
   std::ranges::copy(inherited.warnings, std::back_inserter(warnings));
-  must(system::write_atomically(server.data / setup::kLeftToDo, joined(inherited.left_to_do, "\n")));
+  must(system::write_atomically(server.data / node_files::kLeftToDo, joined(inherited.left_to_do, "\n")));
   if (!is_drill)
     inherited.patch.at("matriarch").at("backup").as_object()["generation"] =
         succeed(node, former, server.data, !text_at(arguments, "upgraded_to").empty());
@@ -174,7 +174,7 @@ json::object recover(const Node& host, const json::object& arguments) {
 }
 
 json::object adopt(const Node& node, const json::object& /*arguments*/) {
-  const fs::path recovered = node.data() / setup::kRecoveredData;
+  const fs::path recovered = node.data() / node_files::kRecoveredData;
   const bool has_moved_control_file = fs::exists(node.data() / "global/pg_control");
   if (!fs::exists(recovered) && has_moved_control_file) return {};
   if (!fs::exists(recovered))

@@ -5,10 +5,10 @@
 #include "model/member_view.hpp"
 #include "model/quantity.hpp"
 #include "model/routers.hpp"
+#include "node_files/backup_repository.hpp"
 #include "operations/steps/restore/backup_configuration.hpp"
 #include "operations/steps/server/server_trial.hpp"
 #include "postgres/formats/text.hpp"
-#include "setup/backup_repository.hpp"
 
 namespace matriarch::operations {
 namespace {
@@ -68,7 +68,7 @@ void drop_state(json::object& dynamic, bool is_drill) {
 }
 
 void drop_what_is_of_hosts(json::object& shared, Inheritance& result) {
-  const json::object of_backups = object_at(setup::with_backups({}, ""), "postgresql");
+  const json::object of_backups = object_at(node_files::with_backups({}, ""), "postgresql");
   Words gone = erase_keys(shared, [](const std::string& key) { return !is_portable(key); });
   std::erase_if(gone, [&](const std::string& key) { return of_backups.contains(key); });
   if (!gone.empty())
@@ -155,7 +155,7 @@ Words left_to_do_for(const SavedConfiguration& former) {
 
 SavedConfiguration configuration_in_backup(const fs::path& data) {
   SavedConfiguration former{
-      model::read_json_object(postgres::read_config(data / setup::kFormerConfiguration), 16U << 20U)};
+      model::read_json_object(postgres::read_config(data / node_files::kFormerConfiguration), 16U << 20U)};
   const fs::path originals = data / kConfigurationOfBackup;
   // Where the server read other files, those in its data directory are initdb's, or older still.
   const std::string conf = postgres::read_config(originals / "postgresql.conf");

@@ -4,10 +4,10 @@
 #include <fstream>
 
 #include "host/packages.hpp"
+#include "node_files/noted_programs.hpp"
+#include "node_files/yaml_edit.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/server/private_server.hpp"
-#include "setup/noted_programs.hpp"
-#include "setup/yaml_edit.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
@@ -90,25 +90,25 @@ fs::path Upgrade::with_old_control_file(const fs::path& data) const {
   return stand_in;
 }
 
-setup::FileTexts Upgrade::file_with(const fs::path& bin_dir) const {
+node_files::FileTexts Upgrade::file_with(const fs::path& bin_dir) const {
   const bool has_key = !node.settings.postgresql.bin_dir.empty();
   const std::string key = has_key ? "postgresql.bin_dir" : "postgresql.data_dir";
-  const std::string path = setup::home_of(node.source, settings::load(node.source), key);
-  const auto text = setup::read_own_configuration(node.source, path);
+  const std::string path = node_files::home_of(node.source, settings::load(node.source), key);
+  const auto text = node_files::read_own_configuration(node.source, path);
   if (!text) throw Failure(text.error());
-  const auto changed = has_key ? setup::with_value(*text, key, json::value(bin_dir.string()))
-                               : setup::with_key_beside(*text, key, "bin_dir", bin_dir);
+  const auto changed = has_key ? node_files::with_value(*text, key, json::value(bin_dir.string()))
+                               : node_files::with_key_beside(*text, key, "bin_dir", bin_dir);
   if (!changed) throw Failure("it is no plain line of its own in " + path);
   return {{path, *changed}};
 }
 
 void Upgrade::use_programs(const fs::path& bin_dir) const {
   const std::string& data_dir = node.settings.postgresql.data_dir;
-  setup::FileTexts files;
+  node_files::FileTexts files;
   if (!failure_of([&] { files = file_with(bin_dir); }).empty())
-    return must(setup::note_programs(data_dir, settings::load(node.source).raw, bin_dir));
-  must(setup::rewrite(files));
-  fs::remove(setup::note_of_programs(data_dir));
+    return must(node_files::note_programs(data_dir, settings::load(node.source).raw, bin_dir));
+  must(node_files::rewrite(files));
+  fs::remove(node_files::note_of_programs(data_dir));
 }
 
 }  // namespace matriarch::operations

@@ -4,9 +4,9 @@
 // (places.hpp), so the data directory and pg_wal stay where they are.
 #pragma once
 
+#include "node_files/own_files.hpp"
 #include "operations/model/upgrade_steps.hpp"
 #include "operations/steps/node.hpp"
-#include "setup/own_files.hpp"
 
 namespace matriarch::operations {
 
@@ -39,7 +39,7 @@ struct Upgrade {
   // A directory that has nothing but the control file that pg_upgrade has renamed in `data`, under its proper name.
   fs::path with_old_control_file(const fs::path& data) const;
   // The node's file with these programs. Throws Failure if it is not ours to change.
-  setup::FileTexts file_with(const fs::path& bin_dir) const;
+  node_files::FileTexts file_with(const fs::path& bin_dir) const;
   // Makes the agent use these programs from its next start on: by that file, or else by a note beside the data.
   void use_programs(const fs::path& bin_dir) const;
 };

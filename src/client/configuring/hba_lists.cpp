@@ -1,0 +1,245 @@
+#include "client/configuring/hba_lists.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "model/admission.hpp"
+#include "model/json_fields.hpp"
+#include "model/member_view.hpp"
+#include "model/router_access.hpp"
+#include "model/secrets.hpp"
+
+namespace matriarch::client {
+namespace {
+
+namespace json = boost::json;
+using model::field_at;
+using model::flag_at;
+
+std::optional<HbaList> shared_hba_list(const ClusterHba& hba, const std::string& key) {
+  const auto& section = model::object_at(hba.shared, "postgresql");
+  if (!section.contains(key)) return std::nullopt;
+  return HbaList{.key = key, .lines = field_at<model::HbaLines>(section, key)};
+}
+
+std::optional<HbaList> hba_list_of(const ClusterHba& hba, const std::string& member, const std::string& key) {
+  const json::object& told = hba.members.at(member);
+  const auto& own = model::object_at(model::object_at(told, "lists"), key);
+  if (own.empty()) return shared_hba_list(hba, key);
+  const std::string closed = model::text_at(told, "obstacle");
+  HbaList list{.owner = member,
+               .key = key,
+               .file = model::text_at(own, "file"),
+               .obstacle = closed.empty() ? model::text_at(own, "obstacle") : closed,
+               .lines = field_at<model::HbaLines>(own, "lines")};
+  const auto places = field_at<std::vector<std::vector<std::size_t>>>(own, "found");
+  for (std::size_t i = 0; i < std::min(places.size(), hba.sought.size()); ++i) list.found[hba.sought[i]] = places[i];
+  return list;
+}
+
+// The list that this member would use as the leader, or as a standby. It must be the one that its agent chooses
+// (postgres/configuration/).
+HbaList list_in_force(const ClusterHba& hba, const std::string& member, bool leads) {
+  const char* of_leader = model::modes_of(hba.shared).standby_cluster ? "pg_hba_standby_leader" : "pg_hba_primary";
+  auto list = hba_list_of(hba, member, leads ? of_leader : "pg_hba_replica");
+  if (!list) list = hba_list_of(hba, member, "pg_hba");
+  if (!list || list->lines.empty() || flag_at(hba.members.at(member), "has_hba_file"))
+    list = hba_list_of(hba, member, kHbaFile);
+  return list.value_or(HbaList{.owner = member, .key = kHbaFile});
+}
+
+model::HbaLogin hba_login(const json::object& needed, const json::object& server, bool is_its_own) {
+  const std::string sslmode = model::text_at(needed, "sslmode"), system_user = model::text_at(server, "system_user");
+  const std::string user = model::text_at(needed, "user");
+  return {.user = user.empty() ? system_user : user,
+          .database = model::text_at(needed, "database"),
+          .address = model::text_at(needed, "address"),
+          .system_user = system_user,
+          .may_use_tls = sslmode != "disable" && field_at(server, "takes_tls", true),
+          .may_be_plain = sslmode != "require" && !sslmode.starts_with("verify"),
+          .has_password = flag_at(needed, "has_password"),
+          .has_md5_verifier = std::ranges::contains(field_at<std::vector<std::string>>(server, "md5_users"), user),
+          .has_certificate = flag_at(needed, "has_certificate"),
+          .is_from_same_host = is_its_own};
+}
+
+// The same trouble at several servers is said once.
+struct HbaTrouble {
+  bool is_unsure = false;
+  std::string what, why;
+  auto operator<=>(const HbaTrouble&) const = default;
+};
+
+std::set<std::string> users_of_members(const ClusterHba& hba) {
+  std::set<std::string> users;
+  for (const auto& [member, told] : hba.members) {
+    for (const auto& needed : field_at<std::vector<json::object>>(told, "logins"))
+      users.insert(model::text_at(needed, "user"));
+  }
+  return users;
+}
+
+// Those for replication and rewind, unless an agent logs in as the same.
+std::set<std::string> users_for_copies(const ClusterHba& hba) {
+  std::set<std::string> users, others;
+  for (const auto& [member, told] : hba.members) {
+    for (const auto& needed : field_at<std::vector<json::object>>(told, "logins")) {
+      const std::string purpose = model::text_at(needed, "purpose");
+      (purpose == "replication" || purpose == "rewind" ? users : others).insert(model::text_at(needed, "user"));
+    }
+  }
+  std::erase_if(users, [&](const std::string& user) { return others.contains(user); });
+  return users;
+}
+
+// A line that trusts a router's address, or that it cannot follow, is marked as unsure: it locks nobody out, so it must
+// not stop the change.
+std::vector<HbaTrouble> troubles_of_router(const model::Router& router, const model::RouterAccess& access,
+                                           const std::vector<model::HbaRule>& before,
+                                           const std::vector<model::HbaRule>& after,
+                                           const std::set<std::string>& own_users) {
+  std::vector<HbaTrouble> troubles;
+  const model::HbaVerdict was = access.own_login(before), is = access.own_login(after);
+  if (is.kind > was.kind) {
+    const bool is_unsure = is.kind == model::HbaVerdict::kUnsure;
+    troubles.push_back({is_unsure, fmt::format("{} lock out {}", is_unsure ? "may" : "would", router.title()),
+                        fmt::format("{}. It needs '{}'", is.why, access.line_for_own_login())});
+  }
+  for (const std::string& database : access.databases_lost(before, after, own_users)) {
+    troubles.push_back(
+        {.what = fmt::format("would lock the clients of {} out of {}", router.title(),
+                             database == "*" ? "each database that no line names" : "the database " + database),
+         .why = fmt::format("they come from {}", access.source())});
+  }
+  const auto widened = access.widened_lines(before);
+  for (const std::string& line : access.widened_lines(after)) {
+    if (std::ranges::contains(widened, line)) continue;
+    troubles.push_back({.what = fmt::format("would lock out the clients of {} on other hosts", router.title()),
+                        .why = fmt::format("it cannot know the addresses of '{}', and would apply that to all", line)});
+  }
+  auto bypasses = access.bypasses(after);
+  std::erase_if(bypasses, [old = access.bypasses(before)](const auto& one) { return std::ranges::contains(old, one); });
+  if (!bypasses.empty())
+    troubles.push_back({true, fmt::format("would not hold at {}, which would still let in", router.title()),
+                        model::first_few(bypasses)});
+  const auto known = access.trusting_lines(before);
+  for (const model::TrustingLine& line : access.trusting_lines(after)) {
+    if (std::ranges::any_of(known, [&](const auto& one) { return one.rule.text == line.rule.text; })) continue;
+    troubles.push_back({true,
+                        fmt::format("{} trust the address of {}", line.is_certain ? "would" : "may", router.title()),
+                        fmt::format("by '{}', {}", line.rule.text, access.danger())});
+  }
+  return troubles;
+}
+
+std::vector<HbaTrouble> troubles_at(const ClusterHba& before, const ClusterHba& after, const std::string& server,
+                                    bool leads) {
+  const json::object& told = after.members.at(server);
+  const auto old_rules = rules_in_force(before, server, leads);
+  const auto rules = rules_in_force(after, server, leads);
+  std::vector<HbaTrouble> troubles;
+  for (const auto& rule : rules) {
+    if (!rule.mistake.empty() && std::ranges::count(old_rules, rule.text, &model::HbaRule::text) == 0)
+      troubles.push_back({.what = "would be refused, and keep PostgreSQL from starting",
+                          .why = fmt::format("{}, in '{}'", rule.mistake, rule.text)});
+  }
+  for (const auto& [client, of_client] : after.members) {
+    for (const auto& needed : field_at<std::vector<json::object>>(of_client, "logins")) {
+      const std::string purpose = model::text_at(needed, "purpose");
+      if (model::text_at(needed, "to") != server || (purpose == "rewind" && !leads)) continue;
+      const model::HbaLogin login = hba_login(needed, told, client == server);
+      const model::HbaVerdict was = model::judge_login(old_rules, login), is = model::judge_login(rules, login);
+      if (is == was || is.kind == model::HbaVerdict::kAdmitted || was.kind == model::HbaVerdict::kRefused) continue;
+      const bool is_unsure = is.kind == model::HbaVerdict::kUnsure;
+      const std::string from = login.address == "local" ? "the Unix socket"
+                               : login.address.empty()  ? client
+                                                        : login.address;
+      troubles.push_back(
+          {is_unsure,
+           fmt::format("{} lock out {} (user {} from {})", is_unsure ? "may" : "would", purpose, login.user, from),
+           is.why});
+    }
+  }
+  for (const model::Router& router : model::routers_in(after.shared)) {
+    if (router.is_pooler() && !leads) continue;
+    const model::RouterAccess access(router, server, field_at(told, "takes_tls", true), users_for_copies(after));
+    std::ranges::move(troubles_of_router(router, access, old_rules, rules, users_of_members(after)),
+                      std::back_inserter(troubles));
+  }
+  return troubles;
+}
+
+}  // namespace
+
+std::string HbaList::place() const {
+  if (owner.empty()) return fmt::format("postgresql.{} of the shared configuration", key);
+  return fmt::format("{}{} on {}", key == kHbaFile ? "" : "postgresql." + key + " in ", file, owner);
+}
+
+std::vector<HbaList> hba_lists(const ClusterHba& hba) {
+  std::vector<HbaList> lists;
+  for (const char* key : {"pg_hba", "pg_hba_primary", "pg_hba_replica", "pg_hba_standby_leader"}) {
+    if (auto list = shared_hba_list(hba, key); list && !list->lines.empty()) lists.push_back(std::move(*list));
+  }
+  for (const auto& [member, told] : hba.members) {
+    for (const bool leads : {true, false}) {
+      const HbaList list = list_in_force(hba, member, leads);
+      const auto known = std::ranges::find(lists, list.place(), &HbaList::place);
+      (known == lists.end() ? lists.emplace_back(list) : *known).used_by.insert(member);
+    }
+  }
+  return lists;
+}
+
+std::vector<model::HbaRule> rules_in_force(const ClusterHba& hba, const std::string& member, bool leads) {
+  return model::parse_hba(list_in_force(hba, member, leads).lines, field_at<int>(hba.members.at(member), "version"));
+}
+
+std::optional<HbaList> hba_file_of(const ClusterHba& hba, const std::string& member) {
+  return hba_list_of(hba, member, kHbaFile);
+}
+
+void replace_list(ClusterHba& hba, const HbaList& list) {
+  json::value& lines = list.owner.empty() ? hba.shared.at("postgresql").at(list.key)
+                                          : hba.members.at(list.owner).at("lists").at(list.key).at("lines");
+  lines = json::value_from(list.lines);
+}
+
+std::vector<LockOut> lock_outs(const ClusterHba& before, const ClusterHba& after) {
+  std::map<HbaTrouble, std::set<std::string>> servers;
+  for (const auto& [server, told] : after.members) {
+    for (const bool leads : {true, false}) {
+      for (const auto& trouble : troubles_at(before, after, server, leads)) servers[trouble].insert(server);
+    }
+  }
+  std::vector<LockOut> found;
+  found.reserve(servers.size());
+  for (const auto& [trouble, names] : servers)
+    found.push_back({!trouble.is_unsure, fmt::format("pg_hba of {} {}: {}", fmt::join(names, ", "), trouble.what,
+                                                     model::without_secrets(trouble.why))});
+  return found;
+}
+
+RouterObjections objections_to(const model::Router& router, const ClusterHba& hba, bool has_plain_clients) {
+  RouterObjections found;
+  for (const auto& [server, told] : hba.members) {
+    const model::RouterAccess access(router, server, field_at(told, "takes_tls", true), users_for_copies(hba));
+    found.danger = access.danger();
+    for (const bool leads : {true, false}) {
+      const auto rules = rules_in_force(hba, server, leads);
+      for (const model::TrustingLine& line : access.trusting_lines(rules))
+        (line.is_certain ? found.trusting : found.perhaps_trusting)[line.rule.text].insert(server);
+      for (std::string& one : access.bypasses(rules, has_plain_clients)) found.bypasses.insert(std::move(one));
+      for (std::string& line : access.widened_lines(rules)) found.widened.insert(model::without_secrets(line));
+      if (leads) found.of_proxy = model::lines_for_proxy(rules, users_for_copies(hba));
+      const model::HbaVerdict login = access.own_login(rules);
+      if (!leads || login.kind != model::HbaVerdict::kRefused) continue;
+      found.refusal = fmt::format("pg_hba of {} would keep it out: {}", server, model::without_secrets(login.why));
+      found.remedy = access.line_for_own_login();
+    }
+  }
+  return found;
+}
+
+}  // namespace matriarch::client

@@ -1,0 +1,52 @@
+#include "client/member_events.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+
+#include "model/event_book.hpp"
+#include "model/json_fields.hpp"
+#include "model/json_text.hpp"
+#include "model/timestamp.hpp"
+
+namespace matriarch::client {
+
+std::optional<model::WallTime> moment_of(const MemberEvent& event) { return model::parse_timestamp(event.at); }
+
+std::optional<std::vector<MemberEvent>> read_events(const std::string& body, const std::string& member) {
+  const auto document = model::read_json(body);
+  if (!document || !document->is_array()) return std::nullopt;
+  std::vector<MemberEvent> events;
+  for (const auto& row : document->get_array()) {
+    if (!row.is_object()) continue;
+    const auto& object = row.get_object();
+    events.push_back({model::text_at(object, "at"), member, model::text_at(object, "kind"),
+                      model::field_at<std::uint64_t>(object, "id"), model::object_at(object, "details")});
+  }
+  return events;
+}
+
+std::vector<MemberEvent> fetch_events(Client& context, const model::Cluster& cluster, std::map<std::string, std::uint64_t>& after, std::size_t last) {
+  std::vector<std::string> names;
+  std::vector<Call> calls;
+  for (const auto& [name, member] : cluster.members) {
+    if (member.api_url.empty()) continue;
+    names.push_back(name.text);
+    const auto query = last > 0 ? fmt::format("last={}", last) : fmt::format("after={}", after.contains(name.text) ? after[name.text] : 0);
+    calls.push_back({.api_url = member.api_url, .endpoint = "matriarch/events?" + query, .timeout = kProbe});
+  }
+  const auto answers = context.call_all(std::move(calls));
+  std::vector<MemberEvent> events;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    auto told = answers[i] && answers[i]->status == 200 ? read_events(answers[i]->body, names[i]) : std::nullopt;
+    if (answers[i]) after.emplace(names[i], 0);
+    if (!told) continue;  // not a Matriarch, or gone
+    for (MemberEvent& event : *told) {
+      after[names[i]] = std::max(after[names[i]], event.id);
+      events.push_back(std::move(event));
+    }
+  }
+  std::ranges::stable_sort(events, {}, moment_of);
+  return events;
+}
+
+}  // namespace matriarch::client

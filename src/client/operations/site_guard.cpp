@@ -1,0 +1,168 @@
+#include "client/operations/site_guard.hpp"
+
+#include "checks/operation.hpp"
+#include "checks/words.hpp"
+#include "client/client.hpp"
+#include "operations/tables/orders.hpp"
+#include "operations/tables/site_pair.hpp"
+
+namespace matriarch::client {
+namespace {
+
+using operations::SeenServer;
+
+constexpr std::chrono::seconds kForWalOnItsWay{5};
+
+// Those that answer, and are of this system.
+std::vector<SeenServer> servers_of_system(const operations::SeenServers& seen, const std::string& system_id) {
+  std::vector<SeenServer> servers = seen.others;
+  std::erase_if(servers, [&](const SeenServer& one) { return !one.failure.empty() || one.system_id != system_id; });
+  return servers;
+}
+
+model::Lsn furthest_of(const std::vector<SeenServer>& servers) {
+  return servers.empty() ? model::Lsn() : std::ranges::max(servers, {}, &SeenServer::lsn).lsn;
+}
+
+bool is_promoted(const std::vector<SeenServer>& servers) {
+  return std::ranges::any_of(servers, &SeenServer::is_primary);
+}
+
+std::vector<CallResult> views_of(Client& client, const model::OtherSite& other) {
+  std::vector<Call> calls;
+  calls.reserve(other.members.size());
+  for (const model::ListedMember& member : other.members)
+    calls.push_back({.api_url = member.api_url, .endpoint = "matriarch/cluster", .timeout = kProbe});
+  return client.call_all(std::move(calls));
+}
+
+// Its primary may be down for a moment, in a failover or a move.
+bool other_site_says_it_leads(Client& client, const model::OtherSite& other) {
+  return std::ranges::any_of(views_of(client, other), [&](const CallResult& answer) {
+    try {
+      return model::site_leads(operations::read_other_site(object_in(answer), other).configuration());
+    } catch (const Failure&) {
+      return false;
+    }
+  });
+}
+
+}  // namespace
+
+bool is_forgotten_by(Client& client, const model::OtherSite& other) {
+  return std::ranges::any_of(views_of(client, other), [&](const CallResult& answer) {
+    try {
+      operations::read_other_site(object_in(answer), other);
+    } catch (const Failure& failure) {
+      return dynamic_cast<const operations::Forgotten*>(&failure) != nullptr;
+    }
+    return false;
+  });
+}
+
+SiteGuard::SiteGuard(Client& client, std::string cluster, operations::Addresses other)
+    : client_(client), cluster_(std::move(cluster)), other_(std::move(other)) {}
+
+MemberSteps SiteGuard::on_leader() const {
+  const auto view = client_.read(cluster_);
+  const model::Member* leader = view->leader_member();
+  if (leader == nullptr) throw Failure{"the cluster has lost its leader: see `status`"};
+  MemberSteps steps{client_, cluster_, leader->name.text};
+  if (leader->runs_matriarch()) steps.api_urls[steps.primary] = leader->api_url;
+  return steps;
+}
+
+std::optional<operations::SeenServers> SiteGuard::look() {
+  const MemberSteps steps = on_leader();
+  if (other_.hosts.empty()) return std::nullopt;
+  const auto told = steps.run_where_known(steps.primary, std::string(operations::step::kLookAtServers.name),
+                                          operations::encode(other_));
+  if (told) return operations::decode<operations::SeenServers>(*told);
+  if (client_.strict())
+    client_.tell("Warning: {} runs an earlier program, and cannot look at the other site", steps.primary);
+  return std::nullopt;
+}
+
+std::uint64_t SiteGuard::await_arrival(model::Lsn position) {
+  std::uint64_t missing = position.value;
+  for (auto wait = client_.waiting(kForWalOnItsWay, model::Milliseconds(100)); missing > 0 && wait.again();) {
+    const auto seen = look().value_or(operations::SeenServers());
+    const auto servers = servers_of_system(seen, seen.own.system_id);
+    if (is_promoted(servers)) return 0;
+    if (!servers.empty()) missing = model::bytes_behind(furthest_of(servers), position);
+  }
+  return missing;
+}
+
+SiteGuard::Other SiteGuard::check_demotion(bool shares_archive) {
+  const auto seen = look();
+  if (!seen) return Other::kNotAsked;
+  const std::string system_id = client_.read(cluster_)->initialize.value_or("");
+  std::string silences;
+  for (const SeenServer& one : seen->others) {
+    if (one.failure.empty() && one.system_id != system_id)
+      throw Failure{one.address +
+                    " is a server of another database system, and no site of this cluster. Nothing was changed"};
+    silences += fmt::format("\n  {}: {}", one.address, one.failure);
+  }
+  const auto servers = servers_of_system(*seen, system_id);
+  if (is_promoted(servers)) return Other::kPromoted;
+  if (shares_archive) return Other::kNotAsked;
+  if (servers.empty())
+    throw Failure{"the other site does not answer:" + silences +
+                  "\nNothing was changed. If it has only the archive in common with this one, add --restore-command"};
+  if (std::ranges::any_of(servers, &SeenServer::reads_only_archive)) return Other::kNotAsked;
+  if (!seen->own.failure.empty()) throw Failure{"the leader's server does not answer: " + seen->own.failure};
+  if (const std::uint64_t missing = await_arrival(seen->own.lsn); missing > 0)
+    throw Failure{
+        fmt::format("the other site lacks {} of WAL, and does not catch up: see `status` there. Nothing was changed",
+                    checks::bytes_text(missing))};
+  return Other::kFollows;
+}
+
+void SiteGuard::tell_own_commits() {
+  const MemberSteps steps = on_leader();
+  const operations::OwnCommitsOrder order{other_, !client_.is_dry_run()};
+  std::string text;
+  const std::string failure = failure_of([&] {
+    const auto told =
+        steps.run_on(steps.primary, std::string(operations::step::kFindOwnCommits.name), operations::encode(order));
+    text = operations::own_commits_in_words({{steps.primary, operations::decode<operations::OwnCommits>(told)}});
+  });
+  client_.inform("The other site has been promoted, and what it lacks will be discarded here. {}",
+                 failure.empty() ? text : "It is not known how much that is: " + failure);
+}
+
+void SiteGuard::require_last_checkpoint() {
+  const auto seen = look();
+  if (seen && seen->own.failure.empty() && await_arrival(seen->own.lsn) == 0) return;
+  throw Failure{
+      "this site is read-only now, but the other one is not seen to have its last WAL. Do not promote that one: "
+      "`promote-cluster` here takes the demotion back"};
+}
+
+std::string SiteGuard::loss_of_promotion() {
+  const auto view = client_.read(cluster_);
+  const model::OtherSite other = model::other_site_in(view->configuration());
+  const checks::OperationNote note = checks::read_operation(view->operation.document);
+  if (note.is_under_way() && note.kind == operations::kSiteMove)
+    return "the other site may have taken over by the move, and then both would take writes";
+  if (other.closed == model::Closed::kSuperseded)
+    return "the other site has been promoted, and its commits would be lost";
+  if (other_site_says_it_leads(client_, other))
+    return "the other site answers, and has the primary or may get it back. While it has one, `site move` brings that "
+           "here with every commit";
+  std::string loss;
+  for (auto wait = client_.waiting(kForWalOnItsWay, model::Milliseconds(100)); wait.again();) {
+    const auto seen = look();
+    if (!seen) return {};
+    const auto servers = servers_of_system(*seen, view->initialize.value_or(""));
+    if (is_promoted(servers)) return "the other site takes writes: run `demote-cluster` there first";
+    const std::uint64_t missing = model::bytes_behind(seen->own.lsn, furthest_of(servers));
+    if (missing == 0) return {};
+    loss = fmt::format("the other site has {} of WAL that this one lacks", checks::bytes_text(missing));
+  }
+  return loss;
+}
+
+}  // namespace matriarch::client

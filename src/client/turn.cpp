@@ -1,0 +1,37 @@
+#include "client/turn.hpp"
+
+#include "client/client.hpp"
+#include "client/configuring/config_write.hpp"
+#include "model/json_text.hpp"
+
+namespace matriarch::client {
+
+void HostTurn::say(const std::string& text) {
+  if (!text.empty() && std::exchange(said_, text) != text) client_.inform("{}", text);
+}
+
+std::string HostTurn::await(system::Wait wait, const Step& step) {
+  std::string why;
+  while (wait.again() && !(why = step(look())).empty()) {
+    if (!wait.is_over()) say("waiting: " + why);
+  }
+  return why;
+}
+
+std::string HostTurn::write_note(const Facts& judged, const boost::json::object& document) {
+  return failure_of([&] { write_configuration(client_, cluster_, judged.cluster, document); });
+}
+
+std::string HostTurn::give_primary_away(const Facts& facts) {
+  say("handing the primary over");
+  const checks::MemberFacts& leader = *facts.leader();
+  const std::string body = model::write_json(boost::json::object{{"leader", leader.name}});
+  const auto answer = requests_.send(
+      leader.stored, {.method = "POST", .endpoint = "switchover", .body = body, .timeout = std::chrono::seconds(120)});
+  if (answer && (!*answer || (*answer)->status != 200))
+    throw Failure{"the switchover failed, or is not done yet: " + describe(*answer) +
+                  ". See with `status` who leads, and repeat this command"};
+  return "the others follow the new primary";
+}
+
+}  // namespace matriarch::client

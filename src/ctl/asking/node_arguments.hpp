@@ -1,0 +1,14 @@
+// The options that `create` and `join` share.
+#pragma once
+
+#include "ctl/asking/arguments.hpp"
+#include "setup/nodes/new_node.hpp"
+
+namespace matriarch::ctl {
+
+void add_node_options(Arguments& arguments, setup::NodeOptions& options);
+// What the options leave open is taken from this host. Throws UsageError for a wrong option, Failure for what does
+// not fit this host.
+node_files::Place place_of(const setup::NodeOptions& options, const Arguments& arguments);
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,27 @@
+// One story of all members' events: each once, though several tell it, and in words.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "client/history_sources.hpp"
+#include "ctl/context.hpp"
+#include "ctl/showing/event_text.hpp"
+
+namespace matriarch::ctl {
+
+class EventStory {
+ public:
+  // Those that are new since the last call. `last`: of each member at most so many; 0: all.
+  std::vector<MemberEvent> read_on(Context& context, const client::HistorySources& sources, std::size_t last = 0);
+  // Who has never answered.
+  std::vector<std::string> silent_members(const model::Cluster& cluster) const;
+
+ private:
+  std::map<std::string, std::uint64_t> after_;
+  std::vector<MemberEvent> told_;
+};
+
+}  // namespace matriarch::ctl

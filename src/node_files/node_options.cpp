@@ -1,0 +1,91 @@
+#include "node_files/node_options.hpp"
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+#include <map>
+
+#include "host/addresses.hpp"
+#include "host/ports.hpp"
+#include "model/letter_case.hpp"
+#include "model/quantity.hpp"
+#include "settings/path.hpp"
+#include "settings/validate.hpp"
+#include "settings/values.hpp"
+#include "settings/yaml.hpp"
+
+namespace matriarch::node_files {
+
+Result<std::uint16_t> read_port(std::string_view text) {
+  text = settings::trimmed(text);
+  std::uint16_t port = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), port);
+  if (error != std::errc{} || end != text.end() || port < 1024)
+    return std::unexpected(fmt::format("'{}' is no port from 1024 to 65535", text));
+  if (const host::NodePorts own; std::ranges::contains(own.all(), port))
+    return std::unexpected(fmt::format("the node needs {} for its {}", port, port == own.api ? "REST API" : "store"));
+  return port;
+}
+
+Result<std::int64_t> read_memory(std::string_view text) {
+  const std::string spelt = model::lower(std::string(settings::trimmed(text)));
+  const std::size_t unit_at = std::min(spelt.find_first_of("mgt"), spelt.size());
+  const std::string unit = spelt.substr(unit_at, 1), ending = spelt.substr(unit_at + unit.size());
+  const auto number = model::parse_real(settings::trimmed(std::string_view(spelt).substr(0, unit_at)));
+  if (!number || unit.empty() || !(ending.empty() || ending == "b" || ending == "i" || ending == "ib"))
+    return std::unexpected(fmt::format("'{}' is no size such as 512MB or 4GB", text));
+  const double megabytes = *number * (unit == "m" ? 1 : unit == "g" ? 1 << 10 : 1 << 20);
+  if (!(megabytes >= 128 && megabytes <= 1 << 26))
+    return std::unexpected(fmt::format("'{}' is not between 128MB and 64TB", text));
+  return static_cast<std::int64_t>(megabytes) << 20;
+}
+
+Result<std::string> read_directory(std::string_view text) {
+  std::string path = settings::whole_path(settings::trimmed(text));
+  if (const auto why = settings::why_not_text(path)) return std::unexpected("the path " + *why);
+  if (path.find_first_of("\t\r\n") != std::string::npos)
+    return std::unexpected(std::string("the path has a tab or a line end in it"));
+  if (!path.empty() && !path.starts_with('/'))
+    return std::unexpected(std::string("the current directory is gone: give the whole path"));
+  if (!path.contains("/..")) return path;
+  // The service may not be allowed into the directory that ".." leads out of.
+  std::error_code error;
+  const auto direct = std::filesystem::weakly_canonical(path, error);
+  if (error) return std::unexpected(fmt::format("{}: {}", path, error.message()));
+  return settings::whole_path(direct.string());
+}
+
+// Other keys are not checked: we have written them, or they come from a node that runs with them.
+Result<std::string> address_of_this_host(const std::optional<std::string>& given) {
+  const auto own = host::own_addresses();
+  if (!given && own.empty())
+    return std::unexpected("this host has no address that others could use: name one with --address");
+  if (!given) return own.front();
+  std::string host(settings::trimmed(*given));
+  const bool is_name = host::is_host(host) && !host::is_ip_address(host);
+  if (is_name ? host::resolves(host) : std::find(own.begin(), own.end(), host) != own.end()) return host;
+  return std::unexpected(fmt::format("--address {} {}is no address of this host, which has {}", host,
+                                     is_name ? "does not resolve, and " : "", fmt::join(own, ", ")));
+}
+
+Result<void> check_options_in(const boost::json::object& configuration) {
+  const std::map<std::string_view, std::string_view> options{{"name", "--name"},
+                                                             {"restapi.connect_address", "--address"},
+                                                             {"postgresql.connect_address", "--address"},
+                                                             {"embedded.advertise", "--address"},
+                                                             {"postgresql.listen", "--port"},
+                                                             {"postgresql.data_dir", "--data-dir"},
+                                                             {"postgresql.bin_dir", "--bin-dir"}};
+  for (const auto& complaint : settings::validate(configuration, {}, {.ignore_listen_port = true})) {
+    const auto option = options.find(complaint.path);
+    if (complaint.severity == settings::Severity::kError && option != options.end())
+      return std::unexpected(fmt::format("{}\nNothing was changed. Choose another with {}",
+                                         settings::to_sentence(complaint), option->second));
+  }
+  return {};
+}
+
+}  // namespace matriarch::node_files

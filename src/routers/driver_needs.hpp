@@ -1,0 +1,23 @@
+// What a connection string cannot say: the arguments that a driver needs beside it, and what its user must know. Pure.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <string>
+#include <vector>
+
+#include "routers/connection_strings.hpp"
+
+namespace matriarch::routers {
+
+struct DriverNote {
+  std::string code, text;
+};
+
+struct DriverNeeds {
+  boost::json::object arguments;  // of the call that connects; a note names them too
+  std::vector<DriverNote> notes;
+};
+
+DriverNeeds needs_of(const SqlClient& client, const WayIn& way);
+
+}  // namespace matriarch::routers

@@ -1,0 +1,20 @@
+// What `route` was asked for, as it was typed.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "routers/vocabulary.hpp"
+
+namespace matriarch::routers {
+
+struct RouteOptions {
+  Words words;
+  std::optional<std::string> port, address, name, interface, lag, pool, listen;
+  Words tls_names, clients;
+  bool removes = false, force = false, risks_trust = false, risks_bypass = false, risks_state = false;
+
+  std::string way() const { return words.empty() ? "" : words.front(); }
+};
+
+}  // namespace matriarch::routers

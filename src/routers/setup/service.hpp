@@ -1,0 +1,60 @@
+// A router and its follower as two services of this host. Everything throws Failure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/changes.hpp"
+#include "model/routers.hpp"
+#include "routers/vocabulary.hpp"
+
+namespace matriarch::routers {
+
+// Not postgres, as in Debian's package: on a node, whoever broke into the router would have the data.
+inline constexpr const char* kRouterUser = "matriarch-router";
+
+class RouterService {
+ public:
+  // `way`: as model::Router has it. It begins with the name of the package. "direct" has only a follower.
+  RouterService(Client& client, client::Changes& changes, std::string cluster, std::string way);
+
+  std::string name() const;  // matriarch-main-pgbouncer
+  // In a Pod of the chart, containers run the two programs by the scripts router.sh and follower.sh, and the members
+  // know their poolers from the values.
+  bool is_in_pod() const;
+  // Written by root, and read by the service.
+  std::string file(std::string_view name) const;
+  // Written by the follower.
+  std::string followed_file(std::string_view name = "followed") const;
+  std::string run_directory() const;
+  // Empty: there is none.
+  std::string read(std::string_view name) const;
+
+  // The package, and the user of the services. Returns the path of the program; in a dry run perhaps none.
+  std::string install();
+  void require_free(std::uint16_t port) const;
+  // Returns whether its text has changed.
+  bool write(std::string_view name, const std::string& text);
+
+  struct Units {
+    std::vector<std::string> router, follower;  // command lines; the follower's are options of `generate`
+    std::string of_router = {};                 // more lines of its section [Service]
+    bool follower_ends_connections = false;
+  };
+  // Both run afterwards, with the files as they are now. A router is reloaded; it restarts only for another unit.
+  void run(const Units& units, const model::Router& router);
+  void remove();
+
+ private:
+  bool put(const std::string& path, const std::string& text, mode_t mode);
+  std::vector<std::string> follower_line(const Units& units, const model::Router& router);
+  void try_ending_connections(const Units& units) const;
+  void bring_up(const std::string& unit, bool is_outdated);
+
+  Client& client_;
+  client::Changes& changes_;
+  std::string cluster_, way_, program_;
+  bool has_new_files_ = false;
+};
+
+}  // namespace matriarch::routers

@@ -1,0 +1,30 @@
+// How `create --from` reaches a server that nobody manages yet: node/ brings the database client.
+#pragma once
+
+#include <expected>
+#include <functional>
+#include <string>
+
+#include "model/cluster.hpp"
+#include "model/names.hpp"
+#include "model/settings.hpp"
+#include "node_files/former_server.hpp"
+#include "settings/environment.hpp"
+#include "setup/migration/remark.hpp"
+
+namespace matriarch::setup {
+
+// Of the server that runs on `data_dir`, over its socket and in the name of the operating system's user `postgres`.
+struct LocalServers {
+  std::function<model::Result<node_files::FormerServer>(const std::string& data_dir)> describe;
+  // Creates or alters the users of the agents.
+  std::function<model::Result<void>(const std::string& data_dir, const model::PostgresSettings& agents)> make_users;
+  // For `doctor FILE`: this host's measurements, while the node of that file does not run.
+  std::function<boost::json::object(const std::string& file, const model::Cluster& cluster)> examine = {};
+  // For `migrate`: the programs and logins of a node, as the user and with the environment of its service.
+  std::function<Remarks(const model::Settings& settings, const model::Cluster& cluster, const std::string& user,
+                        const settings::Environment& environment)>
+      try_start = {};
+};
+
+}  // namespace matriarch::setup

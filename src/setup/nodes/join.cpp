@@ -1,0 +1,218 @@
+#include "setup/nodes/join.hpp"
+
+#include <fmt/format.h>
+#include <filesystem>
+
+#include "host/addresses.hpp"
+#include "host/packages.hpp"
+#include "host/virtual_ip.hpp"
+#include "model/json_fields.hpp"
+#include "model/json_text.hpp"
+#include "net/http_client.hpp"
+#include "node_files/node_options.hpp"
+#include "node_files/tls_names.hpp"
+#include "settings/address.hpp"
+#include "setup/nodes/invite.hpp"
+#include "setup/nodes/repeated_node.hpp"
+#include "setup/nodes/vacancy.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::setup {
+namespace {
+
+using namespace std::chrono_literals;
+
+// The certificate is made for this key, which stays here.
+boost::json::object ask_to_join(Client& client, const std::string& member, const node_files::Invitation& invitation,
+                                const boost::json::object& guest) {
+  const auto address = settings::parse_host_port(member, 8008);
+  if (!address) throw Failure{fmt::format("'{}' is no address of a node", member)};
+  // The token names the cluster's own authority, and any of its nodes will do: by whatever name or router it is
+  // reached.
+  auto tls = net::make_client_context({.verify_host = false, .authority_sha256 = invitation.fingerprint});
+  if (!tls) throw Failure{tls.error().what};
+  net::HttpClient http(client.io().get_executor(),
+                       net::TcpEndpoint{.host = address->host, .port = address->port, .tls = *tls});
+  net::HttpRequest request{.method = "POST",
+                           .target = "/matriarch/join",
+                           .headers = {{"Content-Type", "application/json"}},
+                           .body = model::write_json(guest)};
+  const auto answer = client.wait(http.request(std::move(request), 45s));
+  if (!answer && answer.error().failure == net::NetFailure::kTls)
+    throw Failure{
+        fmt::format("{} is no node of the cluster that gave this token, or the token was not copied whole: {}", member,
+                    answer.error().what)};
+  if (!answer) throw Failure{fmt::format("{} cannot be asked: {}", member, answer.error().what)};
+  const auto document = object_if_ok(answer);
+  if (!document) throw Failure{fmt::format("{} refuses: {}", member, answer->body)};
+  return *document;
+}
+
+boost::json::array installed_versions(const node_files::Place& place) {
+  if (!place.bin_dir.empty()) return boost::json::array(1, major_version_of(place));
+  boost::json::array versions;
+  for (const auto& one : host::installed_postgresql()) versions.emplace_back(one.major);
+  return versions;
+}
+
+// Where PostgreSQL is to run here.
+node_files::Place place_in(const boost::json::object& configuration) {
+  const auto& postgresql = model::object_at(configuration, "postgresql");
+  const auto address = settings::parse_host_port(model::text_at(postgresql, "connect_address"), 5432);
+  return {.data_dir = must(node_files::read_directory(model::text_at(postgresql, "data_dir"))),
+          .port = address ? address->port : std::uint16_t{5432}};
+}
+
+// What the operator has not chosen is as on the node that answered, in this host's layout.
+void fit_to_host(boost::json::object& configuration, const boost::json::object& answer,
+                 const node_files::Place& chosen) {
+  auto* section = configuration.if_contains("postgresql");
+  if (section == nullptr || !section->is_object()) return;
+  host::move_to_own_home(section->get_object(), "pgpass");
+  if (chosen.data_dir.empty()) host::move_to_own_home(section->get_object(), "data_dir");
+  if (const auto major = model::field_at<std::optional<int>>(answer, "postgresql"); major && chosen.bin_dir.empty())
+    host::use_own_programs(section->get_object(), *major);
+}
+
+// Finds this host's interface for the virtual IP. A host in another network gets no virtual IP: then this returns why.
+std::string fit_virtual_ip(boost::json::object& configuration) {
+  const auto vip = model::object_at(model::object_at(configuration, "matriarch"), "vip");
+  if (vip.empty()) return {};
+  const auto placed = host::place_virtual_ip(model::text_at(vip, "address"));
+  auto& own = configuration.at("matriarch").as_object();
+  own.erase("vip");
+  if (placed) own["vip"] = *placed;
+  return placed ? "" : placed.error();
+}
+
+// Its server streams a moment before its key says so.
+void await_leader(Client& client) {
+  for (auto wait = client.waiting(30s, 50ms); wait.again();) {
+    const auto view = client.try_read(client.cluster_name(std::nullopt));
+    if (view && (*view)->config && (*view)->leader_member() != nullptr) return;
+  }
+}
+
+// A witness has no API to follow: its service is ready when the store has begun.
+void begin(NewNode& node, Client& client, bool is_witness, bool is_second_site) {
+  node.start_service();
+  client.load(node.files().configuration);
+  if (!is_witness) {
+    node.follow(streams_or_leads);
+    node.tell_derived_parameters();
+  }
+  if (is_second_site) {
+    client.tell("{} leads the second site, and follows the first. See: {} status", node.place().name,
+                node.invocation());
+    await_leader(client);
+    invite_others(client, node);
+    return;
+  }
+  client.tell("{} is a {}. See: {} {}", node.place().name,
+              is_witness ? "witness, which votes once the others have let it in" : "standby", node.invocation(),
+              is_witness ? "store status" : "list");
+}
+
+// The file of this host's node in the cluster that gave the token, which may be used up.
+std::optional<std::string> node_in_cluster_of(const node_files::Invitation& invitation) {
+  for (const std::string& file : host::existing_nodes()) {
+    const auto certificate = system::read_file(host::Files(std::filesystem::path(file).stem()).authority, 64U << 10U);
+    if (certificate && node_files::fingerprint(*certificate) == invitation.fingerprint) return file;
+  }
+  return std::nullopt;
+}
+
+boost::json::object join_again(Client& client, RepeatedNode node, bool is_of_cluster, bool is_witness) {
+  node.require_cluster("that of the token", is_of_cluster ? "that of the token" : "another " + client.settings().scope);
+  node.require_same("its kind", is_witness ? "witness" : "member", node.is_witness() ? "witness" : "member");
+  return node.tell(node.start());
+}
+
+}  // namespace
+
+boost::json::object join(Client& client, const JoinOptions& asked) {
+  const auto& [member, invitation, options, chosen, replaces, is_witness, is_second_site] = asked;
+  node_files::Place place = chosen;
+  const auto own = node_in_cluster_of(invitation);
+  if (const auto file = own || place.is_beside ? own : host::existing_node(); file && replaces.value_or("").empty())
+    return join_again(client, RepeatedNode(client, *file, options, place), own.has_value(), is_witness);
+  NewNode(client, "", place).check_host();
+  if (!host::is_this_host(place.address))
+    throw Failure{fmt::format("--address {} does not lead other hosts to this one, which has {}", place.address,
+                              fmt::join(host::own_addresses(), ", "))};
+  if (!is_witness) install_missing_postgresql(client, place);
+  const std::string key = must(node_files::make_key());
+  boost::json::object guest{
+      {"token", node_files::to_token(invitation)},
+      {"name", place.name},
+      {"address", place.address},
+      {"host_name", host::host_name()},
+      {"tls_names", fmt::format("{},{}", fmt::join(host::own_names(), ","), fmt::join(place.tls_names, ","))},
+      {"data_dir", place.data_dir},
+      {"bin_dir", place.bin_dir},
+      {"postgresql", installed_versions(place)},
+      {"request", must(node_files::make_request(key))},
+      {"witness", is_witness},
+      {"second_site", is_second_site},
+      {"dry_run", true}};
+  if (replaces) guest["replace"] = *replaces;
+  // First without using up the token: what is in the way here is found before.
+  const auto shown = ask_to_join(client, member, invitation, guest);
+  const std::string cluster = model::text_at(shown, "cluster");
+  if (is_second_site && !model::flag_at(shown, "second_site"))
+    throw Failure{member + " runs a version without second sites: upgrade Matriarch there"};
+  if (replaces) {
+    const std::string lost = model::text_at(shown, "replaces");
+    if (lost.empty()) throw Failure{member + " runs a version without --replace: use `matriarch store remove` there"};
+    guest["replace"] = lost;
+    client.inform("{} takes the place of the lost {}", place.name, lost);
+  }
+  std::string without_vip;
+  const auto configuration_in = [&](const boost::json::object& given) {
+    const auto* found = given.if_contains("configuration");
+    if (found == nullptr || !found->is_object()) throw Failure{"the answer has no configuration"};
+    auto configuration = found->get_object();
+    if (options.site)
+      configuration["site"] = *options.site;
+    else if (configuration.contains("site"))
+      throw Failure{fmt::format("{} is in site {}: say with --site where this host is", member,
+                                model::text_at(configuration, "site"))};
+    if (options.port) node_files::move_port(configuration, place.port);
+    fit_to_host(configuration, shown, place);
+    node_files::set_memory(configuration, place);
+    node_files::listen_on_kind_of(place.address, configuration);
+    without_vip = fit_virtual_ip(configuration);
+    return configuration;
+  };
+  const auto proposed = configuration_in(shown);
+  must(node_files::check_options_in(proposed));
+  if (!without_vip.empty()) client.warn("this node leads without the virtual IP: {}", without_vip);
+  place.tls_names.push_back(model::text_at(shown, "tls_names"));
+  place.tls_names = must(node_files::parse_tls_names(place.tls_names));
+  NewNode node(client, cluster, place);
+  node.check_host();
+  check_ports(proposed);
+  if (client.is_dry_run()) return node.show(proposed);
+  check_store(cluster);
+  std::optional<Vacancy> vacancy;
+  if (!is_witness) vacancy.emplace(place_in(proposed), false);
+
+  client.inform("{} joins cluster {} {}", place.name, cluster, is_witness ? "as a witness" : "as " + place.address);
+  if (vacancy) vacancy->clear(node);
+  guest["dry_run"] = false;
+  const auto answer = ask_to_join(client, member, invitation, guest);
+  node.write(configuration_in(answer), {.certificate = model::text_at(answer, "certificate"),
+                                        .key = key,
+                                        .authority = {.certificate = model::text_at(answer, "authority"),
+                                                      .key = model::text_at(answer, "authority_key")}});
+  if (!options.no_start)
+    begin(node, client, is_witness, is_second_site);
+  else
+    client.tell("Start it: systemctl enable --now {}", host::service_of(cluster));
+  const std::string former = model::text_at(shown, "former_address");
+  if (!former.empty() && !is_witness) client.inform("The member was at {} before.", former);
+  if (!is_witness && (!replaces || !former.empty())) client.inform("{}", strings_to_print_again(client, place.name));
+  return node.document();
+}
+
+}  // namespace matriarch::setup
