@@ -9,6 +9,7 @@
 #include <map>
 #include <regex>
 #include <set>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -159,6 +160,14 @@ TEST(Architecture, HeavyLibrariesStayInTheirRooms) {
       EXPECT_NE(first_part(include.path), "boost") << include.file;
       EXPECT_NE(first_part(include.path), "fmt") << include.file;
     }
+  }
+}
+
+TEST(Architecture, EveryModuleSaysHowItReportsErrors) {
+  for (const auto& [module, _] : kMayInclude) {
+    std::stringstream text;
+    text << std::ifstream(fs::path(MATRIARCH_SOURCE_DIR) / module / "README.md").rdbuf();
+    EXPECT_TRUE(text.view().contains("\n[Errors](")) << module;
   }
 }
 
