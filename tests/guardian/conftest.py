@@ -7,6 +7,7 @@ import tempfile
 import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
+sys.path.append(str(pathlib.Path(__file__).parents[1] / "cluster"))
 import node as nodes  # noqa: E402
 
 measured = []

@@ -13,8 +13,10 @@ import threading
 import time
 
 import psycopg2
+from herd import system
+from herd.system import is_alive as alive
 
-BUILD = pathlib.Path(os.environ.get("MATRIARCH_BUILD", pathlib.Path(__file__).parents[2] / "build" / "debug"))
+BUILD = pathlib.Path(os.environ.get("MATRIARCH_BUILD", system.PROJECT / "build" / "debug"))
 POSTGRES = pathlib.Path("/usr/lib/postgresql/15/bin")
 USER = "postgres" if os.geteuid() == 0 else pwd.getpwuid(os.geteuid()).pw_name
 
@@ -26,28 +28,12 @@ def boot_ns():
 
 
 def as_user(argv, realtime=False):
-    if os.geteuid() != 0:
-        return [str(a) for a in argv]
-    right = ["--inh-caps=+sys_nice", "--ambient-caps=+sys_nice"] if realtime else []
-    return ["setpriv", f"--reuid={USER}", f"--regid={USER}", "--init-groups", *right, *map(str, argv)]
+    return [*system.unprivileged(["sys_nice"] if realtime else []), *map(str, argv)]
 
 
 def wait_for(what, deadline=10.0, pause=0.002):
     """Until what() is true; its value."""
-    end = time.monotonic() + deadline
-    while True:
-        value = what()
-        if value:
-            return value
-        assert time.monotonic() < end, f"waited {deadline} s in vain for {what.__name__}"
-        time.sleep(pause)
-
-
-def alive(pid):
-    try:
-        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[0] not in "ZX"
-    except (FileNotFoundError, ProcessLookupError):
-        return False
+    return system.wait_until(what, deadline, what.__name__, pause)
 
 
 def parent_of(pid):
@@ -70,7 +56,7 @@ def processes_in(data):
 
 def enter(group):
     """A command that moves itself into the control group before it goes on."""
-    return ["sh", "-c", f'echo $$ > {group}/cgroup.procs && exec "$@"', "sh"] if group else []
+    return system.in_control_group(group) if group else []
 
 
 def own(path):
@@ -164,10 +150,7 @@ class Node:
         fd = os.memfd_create("job", 0)
         os.write(fd, "".join(r + "\0" for r in records).encode())
         os.lseek(fd, 0, 0)
-        self.log_file = open(self.log, "ab")
-        self.guardian = subprocess.Popen(enter(inside) + as_user([self.programs / "matriarch-guardian", "--job", fd], realtime), pass_fds=[fd],
-                                         stdin=subprocess.DEVNULL, stdout=self.log_file, stderr=self.log_file,
-                                         cwd="/", start_new_session=True)
+        self.guardian = system.spawn(enter(inside) + as_user([self.programs / "matriarch-guardian", "--job", fd], realtime), self.log, pass_fds=[fd], cwd="/")
         os.close(fd)
         return self.guardian
 
@@ -311,16 +294,7 @@ class Node:
 
     def tree(self):
         """All processes of the node: the guardian, what is below it, PostgreSQL."""
-        pids, todo = set(self.processes()), [self.guardian.pid]
-        while todo:
-            pid = todo.pop()
-            pids.add(pid)
-            for task in pathlib.Path(f"/proc/{pid}/task").glob("*/children"):
-                try:
-                    todo += [int(child) for child in task.read_text().split()]
-                except OSError:
-                    pass
-        return sorted(pids)
+        return sorted({*self.processes(), *system.family(self.guardian.pid)})
 
     # ---- the end ----
 
@@ -338,11 +312,7 @@ class Node:
         pids = set(everything) | set(self.processes())
         if self.guardian is not None and self.guardian.poll() is None:
             pids.add(self.guardian.pid)
-        for pid in pids:
-            try:
-                os.kill(pid, signal.SIGKILL)
-            except ProcessLookupError:
-                pass
+        system.send(pids, signal.SIGKILL)
         for process in [self.guardian, *(writer.process for writer in self.writers)]:
             if process is not None:
                 process.wait()

@@ -1,6 +1,5 @@
 """One Kubernetes for all stories. Its logs and those of the Pods are left in build/kubernetes-logs."""
 import shutil
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -10,24 +9,25 @@ import pytest
 sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
 pytest.register_assert_rewrite("database", "object_store")
 import images  # noqa: E402
+from herd.system import PROJECT, output  # noqa: E402
 from kubernetes_cluster import Kubernetes  # noqa: E402
 
 
 @pytest.fixture(scope="session")
 def programs():
-    return Path(subprocess.check_output([images.PROJECT / "scripts/fetch-kubernetes"], text=True).strip())
+    return Path(output(PROJECT / "scripts/fetch-kubernetes"))
 
 
 @pytest.fixture(scope="session")
 def weed():
-    return Path(subprocess.check_output([images.PROJECT / "scripts/fetch-seaweedfs"], text=True).strip()) / "weed"
+    return Path(output(PROJECT / "scripts/fetch-seaweedfs")) / "weed"
 
 
 @pytest.fixture(scope="session")
 def kubernetes(programs, weed):
     """All programs are fetched first: afterwards the tests are in the network of the control plane."""
     archives = {images.SANDBOX: images.sandbox(), images.CURRENT: images.current()}
-    logs = images.PROJECT / "build/kubernetes-logs"
+    logs = PROJECT / "build/kubernetes-logs"
     logs.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="matriarch-kubernetes-", dir="/var/tmp") as work:
         cluster = Kubernetes(programs, Path(work), archives)

@@ -8,7 +8,8 @@ import tarfile
 import tempfile
 from pathlib import Path
 
-PROJECT = Path(__file__).resolve().parents[2]
+from herd.system import PROJECT, output
+
 RELEASE = "21e7e9f5"
 SANDBOX, CURRENT, RELEASED = "localhost/sandbox:1", "localhost/matriarch:latest", f"localhost/matriarch:{RELEASE}"
 WITH_BOTH = "localhost/matriarch:15-17"
@@ -52,7 +53,7 @@ def with_both():
 
 def released():
     """An image with PostgreSQL 15, and the programs of the last release in it."""
-    built = Path(subprocess.check_output([PROJECT / "scripts/build-commit", RELEASE], text=True).strip())
+    built = Path(output(PROJECT / "scripts/build-commit", RELEASE))
     programs, base = [built / "matriarch", built / "matriarch-guardian"], with_both()
 
     def build(work, environment):

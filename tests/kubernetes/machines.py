@@ -1,9 +1,8 @@
 """Hosts made of namespaces and control groups of their own. None has a link to the machine's network. Needs root."""
-import os
 import subprocess
-import time
 from pathlib import Path
 
+from herd import system
 from images import INIT
 
 NAMESPACES = ["--net", "--mount", "--pid", "--uts", "--ipc", "--cgroup"]
@@ -12,19 +11,12 @@ WEIGHTS = {"cpu.shares": "4096", "cpu.weight": "400"}  # by default a whole host
 
 
 def until(condition, deadline_s, what):
-    """The first true value of condition(). It asks seldom, since an API server answers most of these."""
-    end = time.monotonic() + deadline_s
-    while not (value := condition()):
-        if time.monotonic() > end:
-            raise TimeoutError(f"after {deadline_s} s still not: {what}")
-        time.sleep(0.3)
-    return value
+    """Asks seldom, since an API server answers most of these."""
+    return system.wait_until(condition, deadline_s, what, every_s=0.3)
 
 
 def run(*command, **options):
-    done = subprocess.run(command, capture_output=True, text=True, timeout=300, **options)
-    assert done.returncode == 0, f"{command}: {done.stdout}{done.stderr}"
-    return done.stdout
+    return system.stdout_of(system.run(command, timeout=300, **options))
 
 
 def own_groups():
@@ -81,8 +73,7 @@ class Machine:
 
     def serve(self, program, options):
         command = [*self.inside(), program, *[f"--{name}={value}" for name, value in options.items()]]
-        with open(self.directory / f"{Path(program).name}.log", "ab") as log:
-            self.services.append(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={"PATH": PATH}, start_new_session=True))
+        self.services.append(system.spawn(command, self.directory / f"{Path(program).name}.log", env={"PATH": PATH}))
 
     def power_off(self):
         """Process 1 ends with its input. The kernel kills all others, and with them go mounts, links and packet filters."""
@@ -90,5 +81,4 @@ class Machine:
             process.communicate(timeout=60)
         self.holder, self.pid, self.services = None, None, []
         for group in self.groups:
-            for directory, _, _ in os.walk(group, topdown=False):
-                os.rmdir(directory)
+            system.remove_control_group(group)

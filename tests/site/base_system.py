@@ -2,11 +2,13 @@
 import fcntl
 import hashlib
 import shutil
-import subprocess
+import sys
 from contextlib import contextmanager
 from pathlib import Path
 
-PROJECT = Path(__file__).resolve().parents[2]
+sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))  # whoever uses a site imports this file before `herd`
+from herd.system import PROJECT, check as run, output  # noqa: E402
+
 CACHE = PROJECT / "build/site"
 # Neither Matriarch nor a PostgreSQL server: those are installed as the README says.
 INSTALLED = ("systemd systemd-sysv systemd-container dbus ca-certificates procps iproute2 man-db curl socat strace libfaketime "
@@ -18,14 +20,6 @@ rm -f /etc/systemd/system/timers.target.wants/* /etc/systemd/system/*.wants/pgba
 echo LANG=C.UTF-8 > /etc/default/locale
 mkdir -p /var/log/journal /src
 """
-
-
-def run(*command, **options):
-    return subprocess.run([str(word) for word in command], check=True, **options)
-
-
-def output(*command):
-    return run(*command, stdout=subprocess.PIPE, text=True).stdout.strip()
 
 
 def digest(text):

@@ -1,11 +1,8 @@
 """Debian hosts with systemd as process 1, on a bridge that leads nowhere. Needs root."""
 import ctypes
-import fcntl
-import os
 import re
 import shlex
 import shutil
-import struct
 import subprocess
 import tempfile
 import time
@@ -13,6 +10,8 @@ import uuid
 from pathlib import Path
 
 from base_system import PROJECT, base_root, download, download_for, output, run
+from herd.disk import lose_power, unmount
+from herd.system import in_control_group, remove_control_group, spawn
 from manual import blocks, until
 
 HERE = Path(__file__).resolve().parent
@@ -34,8 +33,6 @@ def keep_mounts_to_this_process():
 class Ext4:
     """A file system in an image, mounted at `place`."""
 
-    SHUTDOWN, WITHOUT_FLUSHING_THE_LOG = 0x8004587D, 2  # linux/ext4.h
-
     def __init__(self, place, size="4G"):
         self.place, self.image = place, place.with_suffix(".ext4")
         place.mkdir()
@@ -45,21 +42,8 @@ class Ext4:
     def mount(self):
         run("mount", "-o", "loop,discard,noinit_itable", self.image, self.place)
 
-    def lose_power(self):
-        """Nothing more reaches the image. `come_back` once nobody uses it."""
-        descriptor = os.open(self.place, os.O_RDONLY)
-        try:
-            fcntl.ioctl(descriptor, self.SHUTDOWN, struct.pack("I", self.WITHOUT_FLUSHING_THE_LOG))
-        finally:
-            os.close(descriptor)
-
     def unmount(self):
-        """Until the loop device is free, a new mount would get the old state in memory."""
-        def is_unmounted():
-            subprocess.run(["umount", self.place], capture_output=True)
-            return f" {self.place} " not in Path("/proc/self/mountinfo").read_text()
-        until(is_unmounted, 30, f"{self.place} is unmounted", every_s=0.05)
-        until(lambda: not output("losetup", "--associated", self.image), 30, f"{self.image} is free", every_s=0.05)
+        unmount(self.image, self.place, 30)
 
     def come_back(self):
         self.unmount()
@@ -73,7 +57,7 @@ class MemoryGroup:
         place = re.search(r"^\d+:memory:/(.*)", Path("/proc/self/cgroup").read_text(), re.M)
         self.host, self.limit = host, str(megabytes << 20)
         self.own = place and Path("/sys/fs/cgroup/memory") / place[1] / host.network
-        self.prefix = ["sh", "-ec", 'echo $$ > "$0"; exec "$@"', self.own / "cgroup.procs"] if self.own else []
+        self.prefix = in_control_group(self.own) if self.own else []
 
     def make(self):
         if self.own:
@@ -130,11 +114,9 @@ class Host:
         run("ip", "-n", self.site.network, "link", "add", "name", self.name, "up", "master", "lan", "type", "veth",
             "peer", "name", "eth0", "address", f"02:00:00:00:00:{NUMBERS[self.name]:02x}", "netns", self.network)
         back = 5 - int(time.monotonic())
-        with open(self.disk / "console", "a") as console:
-            self.nspawn = subprocess.Popen(
-                [*self.prefix, "unshare", "--mount", "--propagation=slave", "--time", f"--monotonic={back}", f"--boottime={back}", "--fork", HERE / "boot",
-                 self.disk, ":".join(map(str, self.site.layers)), self.cgroup, self.network, self.site.shared, base_root(), self.site.nfs, self.bay],
-                stdin=subprocess.DEVNULL, stdout=console, stderr=console, start_new_session=True)
+        self.nspawn = spawn(
+            [*self.prefix, "unshare", "--mount", "--propagation=slave", "--time", f"--monotonic={back}", f"--boottime={back}", "--fork", HERE / "boot",
+             self.disk, ":".join(map(str, self.site.layers)), self.cgroup, self.network, self.site.shared, base_root(), self.site.nfs, self.bay], self.disk / "console")
 
     def wait_for_boot(self):
         def listens():
@@ -155,12 +137,11 @@ class Host:
         if self.name in output("ip", "-n", self.site.network, "-brief", "link").replace("@", " ").split():  # not after an interrupted cut
             run("ip", "-n", self.site.network, "link", "del", "dev", self.name)
         for ext4 in self.ext4s:
-            ext4.lose_power()
+            lose_power(ext4.place)
         (self.cgroup / "cgroup.kill").write_text("1")
         self.nspawn.wait(120)
         until(lambda: "populated 0" in (self.cgroup / "cgroup.events").read_text(), 120, f"nothing runs on {self.name}", every_s=0.05)
-        for directory, _, _ in os.walk(self.cgroup, topdown=False):
-            os.rmdir(directory)
+        remove_control_group(self.cgroup)
         if self.memory:
             self.memory.remove()
         run("ip", "netns", "del", self.network)
@@ -180,7 +161,7 @@ class Host:
 
     def shell(self, command, **environment):
         """The words that run that line as root on this host."""
-        login = ["sh", "-ec", 'echo $$ > "$0"; exec "$@"', self.cgroup / "payload/login/cgroup.procs", "nsenter", "--all", f"--target={self.init}"]
+        login = [*in_control_group(self.cgroup / "payload/login"), "nsenter", "--all", f"--target={self.init}"]
         variables = [f"{key}={value}" for key, value in (ENVIRONMENT | environment).items()]
         return [*self.prefix, *login, "/usr/bin/env", "-i", *variables, "bash", "-c", command]
 

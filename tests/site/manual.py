@@ -1,9 +1,9 @@
 """The manual's commands, to be typed as they stand there."""
 import re
 import textwrap
-import time
 
 from base_system import PROJECT
+from herd import system
 
 
 def answers_to(command):
@@ -29,11 +29,8 @@ def join_lines(said_by_create):
 
 
 def within(deadline_s, condition, every_s=0.5):
-    """What the condition returns once that is true, or else at the deadline."""
-    end = time.monotonic() + deadline_s
-    while not (found := condition()) and time.monotonic() < end:
-        time.sleep(every_s)
-    return found
+    """Asks seldom, since most conditions start a program on a host."""
+    return system.within(deadline_s, condition, every_s)
 
 
 def until(condition, deadline_s, what, every_s=0.5):

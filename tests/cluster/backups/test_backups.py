@@ -10,7 +10,7 @@ import psycopg2
 import pytest
 from herd import system
 from herd.day_two import DayTwo
-from configuration.test_bad_days import needs_mount, small_disk
+from herd.disk import small_disk
 
 
 @pytest.fixture(scope="module")
@@ -236,7 +236,7 @@ def test_an_outage_during_a_trial_spoils_no_backup(build):
         assert [one["usable"] for one in backups(alone)] == [True]
 
 
-@needs_mount
+@pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
 def test_a_trial_leaves_the_member_its_room(build):
     with DayTwo(build, size=1) as alone:
         node = alone.nodes[0]

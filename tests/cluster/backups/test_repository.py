@@ -8,6 +8,7 @@ import pytest
 from herd import system
 from herd.by_hand import psql
 from herd.day_two import DayTwo
+from herd.disk import small_disk
 
 pytestmark = pytest.mark.long
 
@@ -16,8 +17,7 @@ pytestmark = pytest.mark.long
 def backed_up(build, size_mb=None):
     with DayTwo(build, size=1, postgresql={"parameters": {"archive_mode": "on"}}) as cluster, contextlib.ExitStack() as stack:
         if size_mb:
-            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size_mb}m,uid={cluster.repository.stat().st_uid}", "none", cluster.repository], check=True)
-            stack.callback(subprocess.run, ["umount", "-l", cluster.repository], check=True)
+            stack.enter_context(small_disk(cluster.repository, size_mb << 10))
         cluster.start()
         cluster.do("backup", "setup", "--repo", cluster.repository, "--force", "--allow-plain-http", "--option=repo1-cipher-type=aes-256-cbc",
                    "--option=repo1-cipher-pass=secret")

@@ -11,6 +11,7 @@ import pytest
 import yaml
 from herd import system
 from herd.cluster import Herd
+from herd.disk import small_disk
 from herd.writer import prepare
 
 
@@ -227,17 +228,6 @@ def test_every_copy_is_lost_but_a_backup(build):
 
 
 # ---- a full disk ---------------------------------------------------------------------------------------------------
-
-
-@contextmanager
-def small_disk(path, kilobytes):
-    system.owned_directory(path)
-    owner = path.stat()
-    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={kilobytes}k,uid={owner.st_uid},gid={owner.st_gid},mode=0700", "none", str(path)], check=True)
-    try:
-        yield
-    finally:
-        subprocess.run(["umount", "-l", str(path)], check=True)
 
 
 needs_mount = pytest.mark.skipif(os.geteuid() != 0, reason="mounting needs root")

@@ -122,7 +122,7 @@ def test_a_session_inside_a_hanging_disk_is_told_of_its_end(herd):
         with closing(session), pytest.raises(psycopg2.OperationalError):
             session.cursor().execute("SET work_mem = 64; SELECT count(*) FROM (SELECT generate_series(1, 100000) ORDER BY 1) sorted")
         ended.set()
-    disk.run("truncate", "-s", "50M", herd.work / "image")
+    system.check("truncate", "-s", "50M", herd.work / "image")
     shutil.rmtree(temporary, ignore_errors=True)
     with ExitStack() as stack:
         place = stack.enter_context(disk.file_system(herd.work / "image", herd.work / "temporary"))

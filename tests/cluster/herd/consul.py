@@ -5,19 +5,17 @@ import signal
 import subprocess
 import urllib.error
 import urllib.request
-from pathlib import Path
 
 from . import system
 from .cluster import Herd
-
-PROJECT = Path(__file__).resolve().parents[3]
+from .system import PROJECT
 
 
 class Consul:
     """One server. Its own limits are those of a site: a session lives ten seconds at least."""
 
     def __init__(self, herd, name="consul"):
-        subprocess.run([PROJECT / "scripts/fetch-package", "consul-1.8"], check=True, stdout=subprocess.DEVNULL, timeout=300)
+        system.output(PROJECT / "scripts/fetch-package", "consul-1.8", timeout=300)
         self.program = shutil.copy(PROJECT / "build/consul-1.8/usr/bin/consul", herd.programs)
         self.name, self.directory = name, system.owned_directory(herd.work / name)
         self.host, self.port, self.ports = herd.store_host, herd.ports.take(), [herd.ports.take() for _ in range(2)]

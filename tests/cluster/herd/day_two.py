@@ -3,19 +3,17 @@ import contextlib
 import functools
 import re
 import subprocess
-from pathlib import Path
 
 import psycopg2
 
 from . import system
 from .cluster import Herd
-
-PROJECT = Path(__file__).resolve().parents[3]
+from .system import PROJECT
 
 
 @functools.cache
 def fetched(what):
-    return subprocess.run([PROJECT / "scripts/fetch-postgresql", str(what)], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+    return system.output(PROJECT / "scripts/fetch-postgresql", what)
 
 
 class DayTwo(Herd):

@@ -15,7 +15,7 @@ from . import system
 from .cluster import Herd
 from .node import Node
 
-POSTINST = Path(__file__).resolve().parents[3] / "packaging/debian/postinst"
+POSTINST = system.PROJECT / "packaging/debian/postinst"
 
 
 @contextlib.contextmanager

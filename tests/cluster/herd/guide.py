@@ -6,7 +6,7 @@ import configparser
 import re
 import shlex
 
-from .patroni import PROJECT
+from .system import PROJECT
 
 GUIDE = PROJECT / "docs/reference/migrating-by-hand.md"
 STEP = re.compile(r"^\*\*([A-Z]\d+)\.\*\*(.*?)(?=^\*\*[A-Z]\d+\.\*\*|^#|\Z)", re.M | re.S)

@@ -25,6 +25,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+from . import system
 from .cluster import Herd
 from .consul import ConsulHerd
 from .etcd import EtcdHerd
@@ -98,11 +99,7 @@ class Hosts(Herd):
 
     def wait_ready(self, deadline_s: float = 180) -> SiteNode:
         """Returns the primary. Asks seldom, since another cluster may be measured meanwhile."""
-        end = time.monotonic() + deadline_s
-        while awaited := self.awaited():
-            if time.monotonic() > end:
-                raise TimeoutError(f"after {deadline_s} s still not: {awaited}{self.diagnosis}")
-            time.sleep(1 if self.runs == "patroni" else 0.1)
+        system.wait_until(lambda: not self.awaited(), deadline_s, lambda: f"{self.awaited()}{self.diagnosis}", 1 if self.runs == "patroni" else 0.1)
         return self.wait_leader()
 
     # ---- faults: each returns the moment before it, on the monotonic clock ----

@@ -19,8 +19,8 @@ from . import system
 from .authority import Authority, publish
 from .cluster import Herd
 from .etcd import Etcd
+from .system import PROJECT
 
-PROJECT = Path(__file__).resolve().parents[3]
 TOKEN, TOKEN_OF_NODES = "admin-token", "node-token"
 LABELS = {"application": "patroni"}
 

@@ -1,7 +1,8 @@
 """A control group that limits memory, below the one that this process is in. Needs root."""
-import os
 import uuid
 from pathlib import Path
+
+from . import system
 
 VERSION_1 = Path("/sys/fs/cgroup/memory")
 
@@ -15,11 +16,10 @@ class MemoryLimit:
             self.group, file = (Path("/sys/fs/cgroup") / places[""].lstrip("/")).parent / f"limit-{uuid.uuid4().hex[:6]}", "memory.max"
         self.group.mkdir()
         (self.group / file).write_text(str(megabytes << 20))
-        self.command_prefix = ["sh", "-ec", 'echo $$ > "$0"; exec "$@"', str(self.group / "cgroup.procs")]
+        self.command_prefix = system.in_control_group(self.group)
 
     def __enter__(self):
         return self
 
     def __exit__(self, *_):
-        for directory, _, _ in os.walk(self.group, topdown=False):
-            os.rmdir(directory)
+        system.remove_control_group(self.group)

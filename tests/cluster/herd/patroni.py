@@ -6,7 +6,6 @@ import os
 import shutil
 import signal
 import subprocess
-from pathlib import Path
 
 from . import system
 from .cluster import Herd
@@ -14,9 +13,8 @@ from .consul import ConsulHerd
 from .etcd import EtcdHerd
 from .kubernetes import KubernetesHerd
 from .node import Node
+from .system import PROJECT
 from .zookeeper import ZooKeeperHerd
-
-PROJECT = Path(__file__).resolve().parents[3]
 
 
 def fetch(target, major=4):

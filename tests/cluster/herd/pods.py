@@ -10,9 +10,10 @@ import yaml
 
 from . import system
 from .authority import publish
-from .kubernetes import PROJECT, TOKEN_OF_NODES, KubernetesHerd
+from .kubernetes import TOKEN_OF_NODES, KubernetesHerd
 from .network import Place, ip
 from .node import PASSWORDS, Node
+from .system import PROJECT
 
 BASE = PROJECT / "tests/kubernetes/released-manifests"
 # Arguments: the herd's directory, the Pod's volume, its command.

@@ -1,13 +1,12 @@
 """Changing the file of a running node, and seeing which programs it runs."""
 import re
 import signal
-from pathlib import Path
 
 import psycopg2
 
 from . import system
 
-MANUAL = Path(__file__).resolve().parents[3] / "docs/reference/configuration.md"
+MANUAL = system.PROJECT / "docs/reference/configuration.md"
 
 
 def keys_that_say_reload():

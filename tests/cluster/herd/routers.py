@@ -3,15 +3,13 @@ import shlex
 import shutil
 import socket
 import subprocess
-from pathlib import Path
 
 import psycopg2
 
 from . import system
 from .node import PASSWORDS
+from .system import PROJECT
 from .writer import Stopped, Writer
-
-PROJECT = Path(__file__).resolve().parents[3]
 
 
 class Router:
@@ -179,7 +177,7 @@ class VipManager(Router):
 
     def __init__(self, herd):
         super().__init__(herd)
-        subprocess.run([PROJECT / "scripts/fetch-package", "vip-3"], check=True, stdout=subprocess.DEVNULL, timeout=300)
+        system.output(PROJECT / "scripts/fetch-package", "vip-3", timeout=300)
         self.binary = shutil.copy(PROJECT / "build/vip-3/usr/bin/vip-manager", self.directory)
         self.host, self.port = f"{herd.network.prefix}.200", herd.nodes[0].postgres_port
         self.managers = {}

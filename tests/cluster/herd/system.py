@@ -1,4 +1,4 @@
-"""Processes, users and ports."""
+"""Waiting, commands, processes, users and ports: for every harness and benchmark. It needs the standard library alone."""
 import ctypes
 import fcntl
 import os
@@ -12,19 +12,23 @@ import time
 from contextlib import contextmanager
 from pathlib import Path
 
+PROJECT = Path(__file__).resolve().parents[3]
 POSTGRES_BIN = Path(os.environ.get("MATRIARCH_TEST_POSTGRES", "/usr/lib/postgresql/15/bin"))
 
 
-def wait_until(condition, deadline_s, what):
-    """Returns the first true value of condition(); fails with `what`, or what it returns then, after the deadline."""
+def within(deadline_s, condition, every_s):
+    """What the condition returns once that is true, or else at the deadline."""
     end = time.monotonic() + deadline_s
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > end:
-            raise TimeoutError(f"after {deadline_s} s still not: {what() if callable(what) else what}")
-        time.sleep(0.02)
+    while not (found := condition()) and time.monotonic() < end:
+        time.sleep(every_s)
+    return found
+
+
+def wait_until(condition, deadline_s, what, every_s=0.02):
+    """Returns the first true value of condition(); fails with `what`, or what it returns then, after the deadline."""
+    if found := within(deadline_s, condition, every_s):
+        return found
+    raise TimeoutError(f"after {deadline_s} s still not: {what() if callable(what) else what}")
 
 
 class PortPool:
@@ -189,13 +193,18 @@ def thread_held(thread):
         ptrace(detach, thread, None, None)
 
 
-def freeze_family(pid):
-    """Stops everything of a node. Returns its processes, parents first."""
+def freeze(find):
+    """Stops the processes that find() names, and returns them."""
     stopped = []
-    while (pids := family(pid)) != stopped:  # who was forked meanwhile is stopped too
+    while (pids := find()) != stopped:  # who was forked meanwhile is stopped too
         send(pids, signal.SIGSTOP)
         stopped = pids
     return stopped
+
+
+def freeze_family(pid):
+    """Stops everything of a node. Returns its processes, parents first."""
+    return freeze(lambda: family(pid))
 
 
 def kill_family(pid):
@@ -207,3 +216,35 @@ def kill_family(pid):
 
 def run(command, **options):
     return subprocess.run(command, text=True, capture_output=True, **options)
+
+
+def stdout_of(done):
+    """Of what run() has returned. It must have succeeded."""
+    assert done.returncode == 0, f"{done.args}: {done.stdout}{done.stderr}"
+    return done.stdout
+
+
+def check(*command, **options):
+    """Raises unless it succeeds. What it prints is not captured."""
+    return subprocess.run([str(word) for word in command], check=True, **options)
+
+
+def output(*command, **options):
+    return check(*command, stdout=subprocess.PIPE, text=True, **options).stdout.strip()
+
+
+def spawn(command, log, **options):
+    """Starts a service, which appends to that file and gets no signal from our terminal."""
+    with open(log, "ab") as file:
+        return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=file, stderr=file, start_new_session=True, **options)
+
+
+def in_control_group(group):
+    """What comes before a command to move it there, in the same process."""
+    return ["sh", "-ec", 'echo $$ > "$0"; exec "$@"', f"{group}/cgroup.procs"]
+
+
+def remove_control_group(group):
+    """With all below it. Nothing may run there."""
+    for directory, _, _ in os.walk(group, topdown=False):
+        os.rmdir(directory)

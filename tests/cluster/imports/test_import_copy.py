@@ -91,14 +91,14 @@ def rows_without_key(source):
 @pytest.mark.parametrize("lost", ["target", pytest.param("source", marks=pytest.mark.skipif(not disk.is_possible(), reason="needs loop devices"))])
 def test_after_a_power_cut_the_finished_tables_stay_and_no_change_comes_twice(build, lost):
     with Target(build, 3) as target:
-        disk.run("truncate", "-s", "1G", image := target.work / "image")
+        system.check("truncate", "-s", "1G", image := target.work / "image")
         own_disk = disk.file_system(image, target.work / "disk") if lost == "source" else contextlib.nullcontext(target.work)
         with own_disk as place, contextlib.ExitStack() as afterwards:
             source = Source(target, place=place)
             afterwards.callback(source.crash)
             source.ask("CREATE ROLE gate")
             source.ask(GATED.format(port=source.port), user="app")
-            disk.run("sync", "-f", place)
+            system.check("sync", "-f", place)
             target.start()
             with Customer(source, target) as customer, rows_without_key(source):
                 command = target.until_step(4, "import", "start", *target.naming(source), "--force")

@@ -5,17 +5,16 @@ import re
 import signal
 import time
 import urllib.request
-from pathlib import Path
 
 import pytest
 from herd import system
 from herd.cluster import Herd
 from herd.day_two import DayTwo
 from herd.importing import Source, Target
+from herd.system import PROJECT
 
 pytestmark = [pytest.mark.long, pytest.mark.browser]
 
-PROJECT = Path(__file__).resolve().parents[3]
 PICTURES, AXE = PROJECT / "build/dashboard", PROJECT / "build/axe/node_modules/axe-core/axe.min.js"
 MARKUP = "<img src=x onerror=document.title='taken'>"
 

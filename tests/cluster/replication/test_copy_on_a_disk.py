@@ -4,7 +4,7 @@ import shutil
 import pytest
 from herd import system
 from herd.cluster import Herd
-from herd.disk import disk, is_possible, run
+from herd.disk import disk, is_possible
 
 pytestmark = pytest.mark.skipif(not is_possible(), reason="needs root and loop devices")
 DYNAMIC = {"synchronous_mode": False, "matriarch": {"health": {"ballast": 0}}}
@@ -30,13 +30,13 @@ def copy_anew(herd, leader, standby):
 def test_the_old_data_makes_room_where_two_copies_do_not_fit(build):
     with Herd(build, scope="disk", dynamic=DYNAMIC) as herd, disk(herd.work) as (place, _):
         leader, standby = with_a_stopped_standby(herd)
-        run("mv", standby.data, system.owned_directory(place / "postgresql"))
+        system.check("mv", standby.data, system.owned_directory(place / "postgresql"))
         standby.data = place / "postgresql/data"
         standby.extra = {"matriarch": {"run_dir": str(standby.directory / "run")}}
         standby.start()
         herd.wait_healthy(60)
         neighbour = standby.data.with_name("data.old")
-        run("fallocate", "-l", shutil.disk_usage(place).free - (25 << 20), neighbour)
+        system.check("fallocate", "-l", shutil.disk_usage(place).free - (25 << 20), neighbour)
         copy_anew(herd, leader, standby)
         assert "removing the old data first" in standby.log.read_text()
         assert neighbour.exists() and not (standby.data / ".clone").exists()
@@ -47,10 +47,10 @@ def test_a_disk_that_is_mounted_at_pg_wal_stays_and_gets_the_new_wal(build):
     with Herd(build, scope="disk", dynamic=DYNAMIC) as herd, disk(herd.work) as (place, _):
         leader, standby = with_a_stopped_standby(herd)
         wal = standby.data / "pg_wal"
-        run("cp", "-a", f"{wal}/.", place)
+        system.check("cp", "-a", f"{wal}/.", place)
         shutil.rmtree(wal)
         system.owned_directory(wal)
-        run("mount", "--bind", place, wal)
+        system.check("mount", "--bind", place, wal)
         try:
             standby.start()
             herd.wait_healthy(60)
@@ -60,4 +60,4 @@ def test_a_disk_that_is_mounted_at_pg_wal_stays_and_gets_the_new_wal(build):
             assert list(place.glob("00000001*")) and not list(place.glob(".*")) + list(standby.data.glob(".*"))
         finally:
             standby.kill_everything()
-            run("umount", "-l", wal)
+            system.check("umount", "-l", wal)

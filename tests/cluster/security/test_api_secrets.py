@@ -2,15 +2,14 @@
 import json
 import os
 import re
-from pathlib import Path
 
 import pytest
 import requests
 from herd import system
 from herd.cluster import Herd
 from herd.node import PASSWORDS
+from herd.system import PROJECT
 
-PROJECT = Path(__file__).resolve().parents[3]
 SECRET = "Sesame"
 LOGIN = ("node", f"{SECRET}-of-the-api")
 LDAP = f"host ldap all 10.9.0.0/16 ldap ldapserver=a ldapbasedn=b ldapbinddn=c ldapbindpasswd={SECRET}-of-ldap"

@@ -3,10 +3,9 @@ import contextlib
 import hashlib
 import os
 import shutil
-import subprocess
 
 import pytest
-from herd import system
+from herd import disk, system
 from herd.witness import StoreHerd
 
 
@@ -183,21 +182,10 @@ def small_disk(herd):
     """Mounts a small file system; needs root. Unmounted before the herd is removed."""
     if os.geteuid() != 0:
         pytest.skip("mounting needs root")
-    mounted = []
-
-    def mount(directory, megabytes):
-        owner = directory.parent.stat()
-        directory.mkdir()
-        done = system.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m,mode=0700,uid={owner.st_uid},gid={owner.st_gid}", "tmpfs", directory])
-        if done.returncode != 0:
-            pytest.skip(f"cannot mount here: {done.stderr}")
-        mounted.append(directory)
-
-    yield mount
-    for store in herd.stores:
-        store.destroy()
-    for directory in mounted:
-        subprocess.run(["umount", "-l", directory], check=True)
+    with contextlib.ExitStack() as mounted:
+        yield lambda directory, megabytes: mounted.enter_context(disk.small_disk(directory, megabytes << 10))
+        for store in herd.stores:
+            store.destroy()
 
 
 def test_a_full_disk_is_refused_at_the_start(herd, small_disk):
