@@ -4,13 +4,9 @@ Patroni is Debian's newest package, unpacked aside by scripts/fetch-package. Its
 for the store's section.
 """
 import os
-import signal
-import subprocess
-import time
 
 import pytest
 from herd import patroni, system
-from herd.node import Node
 from herd.witness import WitnessedHerd
 from herd.writer import Writer, lost_writes, prepare, two_writers
 
@@ -20,7 +16,7 @@ pytestmark = pytest.mark.long
 TIMING = {"ttl": 20, "loop_wait": 2, "retry_timeout": 3}
 
 
-class Guest(Node):
+class Guest(patroni.SiteNode):
     """A node that Patroni runs."""
 
     def settings(self):
@@ -30,38 +26,14 @@ class Guest(Node):
         tree["etcd3"] = {"hosts": hosts}
         return tree
 
-    def start(self):
-        self.write_settings()
-        code = self.herd.patroni
-        environment = os.environ | {"PYTHONPATH": str(code / "usr/lib/python3/dist-packages"), "PYTHONDONTWRITEBYTECODE": "1"}
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([*system.unprivileged(), "/usr/bin/python3", str(code / "usr/bin/patroni"), str(self.file)], stdout=log, stderr=log,
-                                            stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True, env=environment)
-
-    def family(self):
-        """Patroni's PostgreSQL is no child of Patroni."""
-        postmaster = self.postmaster()
-        return system.family(self.process.pid) + (system.family(postmaster) if postmaster and system.is_alive(postmaster) else [])
-
-    def kill_everything(self):
-        at = time.monotonic()
-        system.send(self.family(), signal.SIGSTOP)
-        pids = self.family()
-        system.send(pids, signal.SIGKILL)
-        self.process.wait(10)
-        system.wait_until(lambda: not any(system.is_alive(pid) for pid in pids), 10, "every process of the guest is gone")
-        self.process = None
-        return at
-
 
 class MixedHerd(WitnessedHerd):
     """Two nodes of Matriarch and a witness, and a guest that joins later."""
 
     def __init__(self, build, **options):
         super().__init__(build, dynamic=TIMING | {"maximum_lag_on_failover": 1 << 20}, scope="mixed", **options)
-        self.patroni = self.work / "patroni"
-        self.version = patroni.fetch(self.patroni)
-        self.guest = Guest(self, 4)
+        patroni.install(self)
+        self.guest = Guest(self, 4, "patroni")
 
     def let_guest_in(self):
         self.nodes.append(self.guest)

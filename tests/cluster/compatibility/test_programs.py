@@ -44,9 +44,7 @@ def herd(build):
         tree["postgresql"]["callbacks"] = {"on_start": str(callback)}
         tree["log"] = tree.get("log", {}) | {"deduplicate_heartbeat_logs": False}
         (node.directory / "patroni").symlink_to(node.programs / "matriarch")
-        with open(node.log, "ab") as log:
-            node.process = subprocess.Popen([*node.prefix, str(node.directory / "patroni")], stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=node.directory,
-                                            start_new_session=True, env={"PATH": os.environ["PATH"], "PATRONI_CONFIGURATION": yaml.safe_dump(tree), "PATRONI_LEFT": "alone"})
+        node.process = node.spawn([node.directory / "patroni"], env={"PATH": os.environ["PATH"], "PATRONI_CONFIGURATION": yaml.safe_dump(tree), "PATRONI_LEFT": "alone"})
         yield cluster
 
 

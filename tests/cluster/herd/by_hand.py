@@ -4,13 +4,12 @@ import signal
 
 import psycopg2
 
-from . import system
+from . import sql, system
 
 
 def tool(node, name, *arguments):
     """One of PostgreSQL's programs, as the node's user."""
-    done = system.run([*node.prefix, str(system.POSTGRES_BIN / name), *map(str, arguments)], cwd=node.directory)
-    assert done.returncode == 0, done.stdout + done.stderr
+    system.stdout_of(system.run([*node.prefix, str(system.POSTGRES_BIN / name), *map(str, arguments)], cwd=node.directory))
 
 
 def pg_ctl(node, *arguments):
@@ -19,15 +18,8 @@ def pg_ctl(node, *arguments):
 
 def psql(node, *statements):
     """Through the socket, which asks for no password. The first value of the last answer."""
-    connection = psycopg2.connect(host=str(node.directory), port=node.postgres_port, user="postgres")
-    connection.autocommit = True
-    try:
-        cursor = connection.cursor()
-        for statement in statements:
-            cursor.execute(statement)
-        return cursor.fetchone()[0] if cursor.description and cursor.rowcount else None
-    finally:
-        connection.close()
+    rows = sql.in_session(psycopg2.connect(host=str(node.directory), port=node.postgres_port, user="postgres"), *statements)
+    return rows[0][0] if rows else None
 
 
 def reload_with(node, **postgresql):

@@ -4,7 +4,6 @@ import secrets
 import shutil
 import signal
 import tempfile
-import time
 from pathlib import Path
 
 from . import system
@@ -51,13 +50,20 @@ class Herd:
             "secret": self.secret,
         }}
 
+    def start_store(self):
+        """The servers of an external one."""
+
+    def kill_store(self):
+        """The same; also those that have not started."""
+
     def __enter__(self):
-        if self.network:
-            try:
+        try:
+            if self.network:
                 self.network.make()
-            except BaseException:
-                self.network.destroy()
-                raise
+            self.start_store()
+        except BaseException as error:
+            self.clean_up(type(error), error, None)
+            raise
         return self
 
     def __exit__(self, kind, error, trace):
@@ -80,6 +86,7 @@ class Herd:
     def clean_up(self, kind, error, trace):
         for node in self.nodes:
             node.destroy()
+        self.kill_store()
         # What somebody started by hand beside us, in a demo.
         system.wait_until(lambda: not (left := system.of_directory(self.work)) or system.send(left, signal.SIGKILL), 10,
                           f"nothing runs in {self.work} any more")

@@ -1,32 +1,31 @@
 """A real Consul server, unpacked aside by scripts/fetch-package, and herds that keep their cluster there."""
 import json
 import shutil
-import signal
-import subprocess
 import urllib.error
 import urllib.request
 
 from . import system
 from .cluster import Herd
+from .server import Server
 from .system import PROJECT
 
 
-class Consul:
+class Consul(Server):
     """One server. Its own limits are those of a site: a session lives ten seconds at least."""
 
     def __init__(self, herd, name="consul"):
+        super().__init__(herd.work / name)
         system.output(PROJECT / "scripts/fetch-package", "consul-1.8", timeout=300)
         self.program = shutil.copy(PROJECT / "build/consul-1.8/usr/bin/consul", herd.programs)
-        self.name, self.directory = name, system.owned_directory(herd.work / name)
+        self.name = name
         self.host, self.port, self.ports = herd.store_host, herd.ports.take(), [herd.ports.take() for _ in range(2)]
         self.extra = {}  # settings that go over those below
         self.token = ""  # of the tests' own requests
-        self.process = None
 
     def start(self, deadline_s=30):
         if self.process is None:
             self.spawn()
-        system.wait_until(lambda: self.get("status/leader"), deadline_s, f"Consul has a leader: see {self.directory / 'log'}")
+        system.wait_until(lambda: self.get("status/leader"), deadline_s, f"Consul has a leader: see {self.log}")
 
     def spawn(self):
         settings = {"server": True, "bootstrap_expect": 1, "bind_addr": self.host, "client_addr": self.host, "data_dir": str(self.directory / "data"),
@@ -35,9 +34,7 @@ class Consul:
         file = self.directory / "consul.json"
         file.write_text(json.dumps(settings | self.extra | {"ports": settings["ports"] | self.extra.get("ports", {})}))
         file.chmod(0o644)
-        with open(self.directory / "log", "ab") as log:
-            self.process = subprocess.Popen([*system.unprivileged(), str(self.program), "agent", "-config-file", str(file)], stdout=log, stderr=log,
-                                            stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
+        self.run(self.program, "agent", "-config-file", file)
 
     def request(self, method, path, body=None):
         request = urllib.request.Request(f"http://{self.host}:{self.port}/v1/{path}", body and json.dumps(body).encode(), {"X-Consul-Token": self.token}, method=method)
@@ -51,18 +48,6 @@ class Consul:
         except (urllib.error.URLError, OSError):
             return None
 
-    def freeze(self):
-        system.send([self.process.pid], signal.SIGSTOP)
-
-    def thaw(self):
-        system.send([self.process.pid], signal.SIGCONT)
-
-    def kill(self):
-        if self.process is not None:
-            self.process.kill()
-            self.process.wait(10)
-            self.process = None
-
 
 class ConsulHerd(Herd):
     """A herd whose cluster lives in Consul, and whose members are in its catalogue."""
@@ -74,20 +59,11 @@ class ConsulHerd(Herd):
     def store_section(self, node):
         return {"consul": {"host": f"{self.consul.host}:{self.consul.port}", "register_service": True}}
 
-    def __enter__(self):
-        super().__enter__()
-        try:
-            self.consul.start()
-        except BaseException:
-            self.consul.kill()
-            raise
-        return self
+    def start_store(self):
+        self.consul.start()
 
-    def clean_up(self, kind, error, trace):
-        for node in self.nodes:
-            node.destroy()
+    def kill_store(self):
         self.consul.kill()
-        return super().clean_up(kind, error, trace)
 
     def primaries_in_catalogue(self):
         """Ports of those that Consul's DNS would name as primary.SCOPE.service.consul."""

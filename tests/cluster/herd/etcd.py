@@ -3,66 +3,38 @@ import base64
 import json
 import os
 import shutil
-import signal
-import subprocess
-import urllib.request
 
-from . import system
+from . import system, web
 from .cluster import Herd
+from .server import Server
 
 
 def in_base64(text):
     return base64.b64encode(text if isinstance(text, bytes) else text.encode()).decode()
 
 
-class Server:
+class Member(Server):
     """One member of an etcd cluster."""
 
     def __init__(self, herd, name, program):
-        self.name, self.directory, self.program = name, system.owned_directory(herd.work / name), program
+        super().__init__(herd.work / name)
+        self.name, self.program, self.host = name, program, herd.store_host
         self.client_port, self.peer_port = herd.ports.take(), herd.ports.take()
-        self.host, self.prefix = herd.store_host, system.unprivileged()
         self.options = []  # of this one alone
-        self.process = None
 
     @property
     def endpoint(self):
         return f"{self.host}:{self.client_port}"
 
-    @property
-    def log(self):
-        return self.directory / "log"
-
     def spawn(self, everybody, options=()):
         client, peer = f"http://{self.endpoint}", f"http://{self.host}:{self.peer_port}"
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([*self.prefix, str(self.program), "--name", self.name, "--data-dir", str(self.directory / "data"),
-                                             "--listen-client-urls", client, "--advertise-client-urls", client,
-                                             "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                                             "--initial-cluster", ",".join(f"{server.name}=http://{server.host}:{server.peer_port}" for server in everybody),
-                                             *options, *self.options],
-                                            stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
+        self.run(self.program, "--name", self.name, "--data-dir", self.directory / "data", "--listen-client-urls", client, "--advertise-client-urls", client,
+                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+                 "--initial-cluster", ",".join(f"{server.name}=http://{server.host}:{server.peer_port}" for server in everybody), *options, *self.options)
 
     def is_healthy(self):
-        try:
-            with urllib.request.urlopen(f"http://{self.endpoint}/health", timeout=1) as answer:
-                return b'"true"' in answer.read()
-        except OSError:
-            return False
-
-    def freeze(self):
-        system.send([self.process.pid], signal.SIGSTOP)
-
-    def thaw(self):
-        if self.process is not None:
-            system.send([self.process.pid], signal.SIGCONT)
-
-    def kill(self):
-        """Its data stays: the next start goes on with it."""
-        if self.process is not None:
-            self.process.kill()
-            self.process.wait(10)
-            self.process = None
+        code, body = web.answer(f"http://{self.endpoint}/health", 1)
+        return code == 200 and '"true"' in body
 
 
 class Etcd:
@@ -70,7 +42,7 @@ class Etcd:
 
     def __init__(self, herd, size=1, options=()):
         program = shutil.copy(shutil.which("etcd"), herd.programs)  # where the unprivileged user can execute it
-        self.servers, self.options = [Server(herd, f"etcd{index + 1}", program) for index in range(size)], options
+        self.servers, self.options = [Member(herd, f"etcd{index + 1}", program) for index in range(size)], options
 
     @property
     def endpoint(self):
@@ -117,9 +89,7 @@ class Etcd:
 
     def post(self, path, body):
         """One call of the API, which takes and gives keys and values in base64; etcdctl does not take any bytes."""
-        request = urllib.request.Request(f"http://{self.endpoint}/v3{path}", json.dumps(body).encode())
-        with urllib.request.urlopen(request, timeout=5) as answer:
-            return json.loads(answer.read())
+        return web.post(f"http://{self.endpoint}/v3{path}", body)
 
     def get(self, key):
         return self.post("/kv/range", {"key": in_base64(key)})
@@ -143,20 +113,11 @@ class EtcdHerd(Herd):
     def store_section(self, node):
         return {"etcd3": {"hosts": self.etcd.endpoints}}
 
-    def __enter__(self):
-        super().__enter__()
-        try:
-            self.etcd.start()
-        except BaseException:
-            self.etcd.kill()
-            raise
-        return self
+    def start_store(self):
+        self.etcd.start()
 
-    def clean_up(self, kind, error, trace):
-        for node in self.nodes:
-            node.destroy()
+    def kill_store(self):
         self.etcd.kill()
-        return super().clean_up(kind, error, trace)
 
     def path(self, suffix):
         return f"/service/{self.scope}/{suffix}"

@@ -25,13 +25,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from . import system
+from . import system, web
 from .cluster import Herd
 from .consul import ConsulHerd
 from .etcd import EtcdHerd
 from .kubernetes import KubernetesHerd
 from .network import Network, enter
-from .patroni import SiteNode, fetch
+from .patroni import SiteNode, install
 from .writer import prepare
 from .zookeeper import ZooKeeperHerd
 
@@ -67,10 +67,8 @@ class Hosts(Herd):
             self.network = Network(size)
             self.store_host, self.ports = f"{self.network.prefix}.254", OwnPorts()
         if runs == "patroni":
-            self.patroni = self.work / "patroni"
-            self.version = fetch(self.patroni)
-            self.python_environment["PYTHONPATH"] = modules = str(self.patroni / "usr/lib/python3/dist-packages")
-            compileall.compile_dir(modules, quiet=1)  # as its installation does: or each start would pay for it
+            install(self)
+            compileall.compile_dir(self.python_environment["PYTHONPATH"], quiet=1)  # as its installation does: or each start would pay for it
         places = self.network.places if networked else [None] * size
         self.nodes = [SiteNode(self, index + 1, runs, place=place, capabilities=capabilities) for index, place in enumerate(places)]
 
@@ -177,8 +175,7 @@ class EtcdOnHosts(EtcdHosts):
             server.options = ["--pre-vote"]  # the default since etcd 3.5: a member that returns forces no election
 
     def ask_member(self, node: SiteNode, call: str, **body: str) -> Any:
-        with urllib.request.urlopen(f"http://{self.members[node].endpoint}/v3/maintenance/{call}", json.dumps(body).encode(), timeout=5) as answer:
-            return json.load(answer)
+        return web.post(f"http://{self.members[node].endpoint}/v3/maintenance/{call}", body)
 
     def store_is_settled(self, primary: SiteNode) -> bool:
         try:

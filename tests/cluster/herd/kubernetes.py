@@ -6,37 +6,34 @@ import json
 import os
 import re
 import shutil
-import signal
 import ssl
 import subprocess
-import urllib.error
 import urllib.request
 from pathlib import Path
 
 import yaml
 
-from . import system
+from . import system, web
 from .authority import Authority, publish
 from .cluster import Herd
 from .etcd import Etcd
+from .server import Server
 from .system import PROJECT
 
 TOKEN, TOKEN_OF_NODES = "admin-token", "node-token"
 LABELS = {"application": "patroni"}
 
 
-class KubeApiserver:
+class KubeApiserver(Server):
     """One API server with an etcd of its own. `kill` and `freeze` meet the API server alone."""
 
     def __init__(self, herd, etcd_servers=1):
-        done = subprocess.run([PROJECT / "scripts/fetch-kube-apiserver"], check=True, text=True, stdout=subprocess.PIPE)
-        self.program = shutil.copy(done.stdout.strip(), herd.programs)
-        self.controller_manager = Path(done.stdout.strip()).with_name("kube-controller-manager")
-        self.directory = system.owned_directory(herd.work / "kubernetes")
+        super().__init__(herd.work / "kubernetes")
+        fetched = Path(system.output(PROJECT / "scripts/fetch-kube-apiserver"))
+        self.program, self.controller_manager = shutil.copy(fetched, herd.programs), fetched.with_name("kube-controller-manager")
         self.etcd, self.port = Etcd(herd, etcd_servers), herd.ports.take()
         self.host = f"{herd.network.prefix}.254" if herd.network else "127.0.0.1"
         self.url = f"https://{self.host}:{self.port}"
-        self.process = None
         self.authority = Authority(self.directory)
         self.certificate = self.authority.issue("server", self.host)
         subprocess.run(["openssl", "genrsa", "-out", self.file("accounts.key"), "2048"], check=True, capture_output=True)
@@ -61,7 +58,7 @@ class KubeApiserver:
         self.etcd.start()
         if self.process is None:
             self.spawn()
-        system.wait_until(self.is_ready, deadline_s, f"Kubernetes is ready: see {self.directory / 'log'}")
+        system.wait_until(self.is_ready, deadline_s, f"Kubernetes is ready: see {self.log}")
 
     def spawn(self):
         options = {"bind-address": self.host, "advertise-address": "192.0.2.1", "endpoint-reconciler-type": "none", "secure-port": self.port,
@@ -70,22 +67,14 @@ class KubeApiserver:
                    "authorization-mode": "RBAC", "service-account-issuer": "https://kubernetes.default.svc",
                    "service-account-signing-key-file": self.file("accounts.key"), "service-account-key-file": self.file("accounts.key"),
                    "service-cluster-ip-range": "10.96.0.0/16", "disable-admission-plugins": "ServiceAccount"}
-        with open(self.directory / "log", "ab") as log:
-            self.process = subprocess.Popen([*system.unprivileged(), str(self.program), *[f"--{name}={value}" for name, value in options.items()]],
-                                            stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
+        self.run(self.program, *[f"--{name}={value}" for name, value in options.items()])
 
     def request(self, method, path, body=None, token=TOKEN):
         """(status, document) of the answer; (0, reason) when there is none."""
         request = urllib.request.Request(self.url + path, method=method, data=None if body is None else json.dumps(body).encode(),
                                          headers={"Authorization": f"Bearer {token}", "Content-Type": f"application/{'merge-patch+' if method == 'PATCH' else ''}json"})
-        try:
-            with urllib.request.urlopen(request, timeout=5, context=self.trust) as answer:
-                text = answer.read()
-                return answer.status, json.loads(text) if text.startswith(b"{") else text.decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
-        except OSError as error:
-            return 0, str(error)
+        status, text = web.answer(request, 5, self.trust)
+        return status, json.loads(text) if 200 <= status < 300 and text.startswith("{") else text
 
     def is_ready(self):
         namespace = self.request("GET", "/api/v1/namespaces/default")
@@ -139,18 +128,6 @@ class KubeApiserver:
             manager.kill()
             manager.wait(10)
 
-    def freeze(self):
-        system.send([self.process.pid], signal.SIGSTOP)
-
-    def thaw(self):
-        system.send([self.process.pid], signal.SIGCONT)
-
-    def kill(self):
-        if self.process is not None:
-            self.process.kill()
-            self.process.wait(10)
-            self.process = None
-
 
 class KubernetesHerd(Herd):
     """A herd whose cluster lives in Kubernetes. Endpoints refuse loopback addresses, so `use_endpoints` needs `networked`."""
@@ -171,23 +148,11 @@ class KubernetesHerd(Herd):
         for node in self.nodes:
             self.kubernetes.create_pod(node.name, LABELS | {"cluster-name": self.scope}, node.place and node.host)
 
-    def __enter__(self):
-        super().__enter__()
-        try:
-            self.kubernetes.start()
-            self.apply_manifests()
-        except BaseException as error:
-            self.__exit__(type(error), error, None)
-            raise
-        return self
+    def start_store(self):
+        self.kubernetes.start()
+        self.apply_manifests()
 
-    def clean_up(self, kind, error, trace):
-        for node in self.nodes:
-            node.destroy()
-        self.end_kubernetes()
-        return super().clean_up(kind, error, trace)
-
-    def end_kubernetes(self):
+    def kill_store(self):
         os.environ.pop("KUBECONFIG", None)
         self.kubernetes.kill()
         self.kubernetes.etcd.kill()

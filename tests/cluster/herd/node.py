@@ -5,14 +5,12 @@ import re
 import signal
 import subprocess
 import time
-import urllib.error
-import urllib.request
 
 import psycopg2
 import psycopg2.errors
 import yaml
 
-from . import system
+from . import sql, system, web
 
 # What a writer pinned to a replica leaves in its log, many times a second.
 REFUSED_WRITE = re.compile(r"cannot execute INSERT in a read-only transaction|STATEMENT:  INSERT INTO acknowledged")
@@ -97,12 +95,17 @@ class Node:
 
     # ---- life ----
 
+    def command(self):
+        return [str(self.programs / "matriarch"), str(self.file)]
+
+    def spawn(self, command=None, **options):
+        """Another process of its service, or that command in its place."""
+        return system.spawn([*self.prefix, *(command or self.command())], self.log, cwd=self.directory, **options)
+
     def start(self):
         """What a service manager does: starts the node's one service."""
         self.write_settings()
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(self.prefix + [str(self.programs / "matriarch"), str(self.file)], stdout=log, stderr=log,
-                                            stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
+        self.process = self.spawn()
 
     def run_to_its_end(self, deadline_s=30):
         """Starts the service and waits until it gives up by itself: (exit code, everything it said)."""
@@ -191,13 +194,7 @@ class Node:
 
     def get(self, path, timeout=2.0):
         """(status, body) of a GET on the REST API; (0, reason) when nobody answers."""
-        try:
-            with urllib.request.urlopen(self.url(path), timeout=timeout, context=self.trust) as answer:
-                return answer.status, answer.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
-        except OSError as error:
-            return 0, str(error)
+        return web.answer(self.url(path), timeout, self.trust)
 
     def status(self):
         code, body = self.get("/patroni")
@@ -233,19 +230,14 @@ class Node:
         connection.autocommit = True
         return connection
 
-    def query(self, sql):
-        connection = self.connect()
-        try:
-            with connection.cursor() as cursor:
-                cursor.execute(sql)
-                return cursor.fetchall()
-        finally:
-            connection.close()
+    def query(self, *statements):
+        """In one session, each with a commit of its own. Returns the rows of the last one."""
+        return sql.in_session(self.connect(), *statements)
 
-    def rows_so_far(self, sql):
+    def rows_so_far(self, statement):
         """None while a standby has not replayed the table."""
         try:
-            return self.query(sql)
+            return self.query(statement)
         except psycopg2.errors.UndefinedTable:
             return None
 

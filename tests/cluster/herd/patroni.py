@@ -5,7 +5,7 @@ Patroni is unpacked aside by scripts/fetch-package: Debian's newest, or bookworm
 import os
 import shutil
 import signal
-import subprocess
+import time
 
 from . import system
 from .cluster import Herd
@@ -19,10 +19,16 @@ from .zookeeper import ZooKeeperHerd
 
 def fetch(target, major=4):
     """A copy of Patroni where the unprivileged user can read it. Returns its version."""
-    done = subprocess.run([PROJECT / "scripts/fetch-package", f"patroni-{major}"], text=True, capture_output=True, timeout=300)
-    assert done.returncode == 0, done.stderr
+    version = system.output(PROJECT / "scripts/fetch-package", f"patroni-{major}", timeout=300)
     shutil.copytree(PROJECT / f"build/patroni-{major}", target)
-    return done.stdout.strip()
+    return version
+
+
+def install(herd, major=4):
+    """Gives the herd such a copy in `patroni`, its `version`, and the `python_environment` to run it."""
+    herd.patroni = herd.work / "patroni"
+    herd.version = fetch(herd.patroni, major)
+    herd.python_environment = os.environ | {"PYTHONPATH": str(herd.patroni / "usr/lib/python3/dist-packages"), "PYTHONDONTWRITEBYTECODE": "1"}
 
 
 class SiteNode(Node):
@@ -34,17 +40,11 @@ class SiteNode(Node):
 
     def command(self):
         if self.runs == "matriarch":
-            return [str(self.programs / "matriarch"), str(self.file)]
+            return super().command()
         return ["/usr/bin/python3", str(self.herd.patroni / "usr/bin/patroni"), str(self.file)]
 
-    def spawn(self):
-        with open(self.log, "ab") as log:
-            return subprocess.Popen([*self.prefix, *self.command()], stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.directory,
-                                    start_new_session=True, env=self.herd.python_environment)
-
-    def start(self):
-        self.write_settings()
-        self.process = self.spawn()
+    def spawn(self, command=None):
+        return super().spawn(command, env=self.herd.python_environment)
 
     def family(self):
         """The service and PostgreSQL, which is no child of Patroni, nor of a Matriarch that took it over."""
@@ -53,11 +53,9 @@ class SiteNode(Node):
         return service + (system.family(postmaster) if postmaster else [])
 
     def kill_everything(self):
-        stopped = []
-        while (pids := self.family()) != stopped:  # who was forked meanwhile is stopped too
-            system.send(pids, signal.SIGSTOP)
-            stopped = pids
-        self.kill(pids)
+        at = time.monotonic()
+        self.kill(system.freeze(self.family))
+        return at
 
     def kill_service(self):
         """Nothing of the service is left, PostgreSQL goes on if it is no part of it."""
@@ -99,9 +97,7 @@ class Site(Herd):
 
     def __init__(self, build, runs=("patroni", "patroni", "patroni"), scope="site", dynamic=None, major=4, **options):
         super().__init__(build, size=0, scope=scope, dynamic={"ttl": 20, "loop_wait": 2, "retry_timeout": 3} | (dynamic or {}), **options)
-        self.patroni = self.work / "patroni"
-        self.version = fetch(self.patroni, major)
-        self.python_environment = os.environ | {"PYTHONPATH": str(self.patroni / "usr/lib/python3/dist-packages"), "PYTHONDONTWRITEBYTECODE": "1"}
+        install(self, major)
         self.nodes = [SiteNode(self, index + 1, program) for index, program in enumerate(runs)]
 
     def are_listed(self, replicas, leader):

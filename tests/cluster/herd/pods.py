@@ -4,7 +4,6 @@ A Pod runs with the file and the variables of the manifests, in namespaces of it
 """
 import json
 import os
-import subprocess
 
 import yaml
 
@@ -57,10 +56,8 @@ class Pod(Node):
         herd.kubernetes.create_pod(self.name, herd.template["metadata"]["labels"], self.host)
         herd.publish_names()
         self.write_settings()
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([*self.place.command_prefix, "unshare", "--mount", "sh", "-c", MOUNTS, "pod", herd.work, self.directory,
-                                             *system.unprivileged(), self.programs / "matriarch", self.file],
-                                            stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True, env=self.environment())
+        self.process = system.spawn([*self.place.command_prefix, "unshare", "--mount", "sh", "-c", MOUNTS, "pod", herd.work, self.directory,
+                                     *system.unprivileged(), *self.command()], self.log, cwd=self.directory, env=self.environment())
 
     def delete(self):
         """SIGTERM. Returns the exit code."""

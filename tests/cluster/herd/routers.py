@@ -6,7 +6,7 @@ import subprocess
 
 import psycopg2
 
-from . import system
+from . import sql, system
 from .node import PASSWORDS
 from .system import PROJECT
 from .writer import Stopped, Writer
@@ -38,8 +38,7 @@ class Router:
         return [str(self.herd.programs / "matriarch"), *source, "generate", self.program, "--output", str(self.file), *map(str, words), *self.options]
 
     def generate(self, *words):
-        done = system.run(self.command(*words))
-        assert done.returncode == 0, done.stdout + done.stderr
+        system.stdout_of(system.run(self.command(*words)))
 
     def follow(self, *words):
         """Keeps the file true from now on."""
@@ -48,8 +47,7 @@ class Router:
     # ---- life ----
 
     def run(self, command):
-        with open(self.log, "ab") as log:
-            process = subprocess.Popen(command, stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
+        process = system.spawn(command, self.log, cwd=self.directory)
         self.processes.append(process)
         return process
 
@@ -107,21 +105,15 @@ class Haproxy(Router):
         self.main = self.run(["haproxy", "-W", "-f", str(self.file)])
         self.wait_open()
 
-    def ask(self, sql, port):
+    def ask(self, statement, port):
         """What the server behind this port answers."""
-        connection = psycopg2.connect(self.dsn(port))
-        try:
-            with connection.cursor() as cursor:
-                cursor.execute(sql)
-                return cursor.fetchone()[0]
-        finally:
-            connection.close()
+        return sql.in_session(psycopg2.connect(self.dsn(port)), statement)[0][0]
 
-    def wait_true(self, sql, port, what):
+    def wait_true(self, statement, port, what):
         """Each port has its own checks. Until their first round every server counts as up, and sessions with a wrong one are ended."""
         def is_true():
             try:
-                return self.ask(sql, port)
+                return self.ask(statement, port)
             except psycopg2.OperationalError:
                 return False
         system.wait_until(is_true, 10, lambda: f"{what}:\n{self.log.read_text()}")
@@ -214,14 +206,8 @@ class Client(Writer):
         self.is_pinned = False
         self.failed = 0  # statements; what failed to connect is in `errors` alone
 
-    def connect(self, router):
-        connection = psycopg2.connect(router.dsn(), async_=True)
-        try:
-            self.await_answer(connection, self.CONNECT_PATIENCE_S)
-        except BaseException:
-            connection.close()
-            raise
-        return connection
+    def dsn_of(self, router):
+        return router.dsn()
 
     def write(self, connection, router):
         try:

@@ -9,7 +9,6 @@ import re
 import shutil
 import signal
 import ssl
-import urllib.request
 import uuid
 from contextlib import contextmanager
 from functools import cached_property
@@ -19,7 +18,7 @@ import pytest
 from kazoo.client import KazooClient
 from kazoo.exceptions import NoNodeError
 
-from . import system
+from . import system, web
 from .authority import Authority, publish
 from .cluster import Herd
 from .consul import Consul, ConsulHerd
@@ -235,17 +234,12 @@ class GuardedConsul(Guarded, ConsulHerd):
         self.tls_port, self.clear_port = self.relay.to(port), self.relay.to(self.consul.port)
         self.kill_second_server = self.servers[1].kill
 
-    def __enter__(self):
+    def start_store(self):
         self.servers[1].spawn()
-        try:
-            return super().__enter__()
-        except BaseException:
-            self.kill_servers()
-            raise
+        super().start_store()
 
-    def clean_up(self, *trouble):
+    def kill_store(self):
         self.kill_servers()
-        super().clean_up(*trouble)
 
     def start_servers(self):
         for server in self.servers:
@@ -480,9 +474,7 @@ class GuardedEmbedded(Guarded):
     def post(self, path, body, node=None):
         tls = ssl.create_default_context(cafile=self.authority.file)
         tls.load_cert_chain(self.client_certificate)
-        url = f"{self.access.scheme}://127.0.0.1:{(node or self.nodes[0]).store_port}{path}"
-        with urllib.request.urlopen(url, json.dumps(body).encode(), timeout=10, context=tls) as answer:
-            return json.loads(answer.read())
+        return web.post(f"{self.access.scheme}://127.0.0.1:{(node or self.nodes[0]).store_port}{path}", body, 10, tls)
 
     def entry(self, name):
         return self.post("/v3/kv/range", {"key": in_base64(self.key_of(name))}).get("kvs", [{}])[0]

@@ -1,10 +1,8 @@
 """A witness, and a herd of two nodes that has one."""
 import base64
 import json
-import subprocess
-import urllib.request
 
-from . import system
+from . import system, web
 from .cluster import Herd
 from .etcd import in_base64
 from .node import Node
@@ -20,11 +18,8 @@ class Witness(Node):
             tree[section].update(content)
         return tree
 
-    def start(self):
-        self.write_settings()
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([*system.unprivileged(), str(self.herd.programs / "matriarch"), "witness", str(self.file)], stdout=log, stderr=log,
-                                            stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
+    def command(self):
+        return [str(self.herd.programs / "matriarch"), "witness", str(self.file)]
 
 
 class WitnessedHerd(Herd):
@@ -108,9 +103,7 @@ class StoreHerd(Herd):
 
     def post(self, store, path, body):
         """One call of etcd's API on that node's client port."""
-        request = urllib.request.Request(f"http://{store.host}:{store.store_port}{path}", json.dumps(body).encode())
-        with urllib.request.urlopen(request, timeout=5) as answer:
-            return json.loads(answer.read())
+        return web.post(f"http://{store.host}:{store.store_port}{path}", body)
 
     def put(self, store, key, value):
         self.post(store, "/v3/kv/put", {"key": in_base64(key), "value": in_base64(value)})

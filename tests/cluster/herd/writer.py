@@ -86,9 +86,11 @@ class Writer(threading.Thread):
                 if self.turn % len(self.nodes) == 0:
                     self.pause(self.again_after_s)
 
+    def dsn_of(self, node):
+        return f"{node.dsn()} target_session_attrs={'any' if self.is_pinned else 'read-write'}"
+
     def connect(self, node):
-        wanted = "any" if self.is_pinned else "read-write"
-        connection = psycopg2.connect(f"{node.dsn()} target_session_attrs={wanted}", async_=True)
+        connection = psycopg2.connect(self.dsn_of(node), async_=True)
         try:
             self.await_answer(connection, self.CONNECT_PATIENCE_S)
         except BaseException:
@@ -171,10 +173,7 @@ class Writer(threading.Thread):
 
 
 def prepare(node):
-    connection = node.connect()
-    with connection.cursor() as cursor:
-        cursor.execute(TABLE)
-    connection.close()
+    node.query(TABLE)
 
 
 def lost_writes(writers, node):

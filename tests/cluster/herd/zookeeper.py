@@ -1,10 +1,9 @@
 """Real ZooKeeper servers, of Debian's package, and herds that keep their cluster there."""
-import signal
 import socket
-import subprocess
 
 from . import system
 from .cluster import Herd
+from .server import Server
 
 JARS = ":".join(f"/usr/share/java/{name}.jar" for name in ("zookeeper", "slf4j-simple", "netty-codec", "netty-resolver", "netty-transport-native-unix-common"))
 JAVA = ["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", JARS]
@@ -19,16 +18,16 @@ class ZooKeeper:
         self.peers = [(herd.ports.take(), herd.ports.take()) for _ in range(servers)]
         self.extra = [{} for _ in range(servers)]  # more settings of each
         self.java_options = []
-        self.processes = [None] * servers
+        self.servers = [Server(self.directory, f"{server}.log") for server in range(servers)]
 
     @property
     def hosts(self):
         return [f"{self.host}:{port}" for port in self.ports]
 
     def start(self, deadline_s=60):
-        for server, process in enumerate(self.processes):
-            if process is None:
-                self.start_one(server)
+        for number, server in enumerate(self.servers):
+            if server.process is None:
+                self.start_one(number)
         system.wait_until(lambda: all(self.mode(server) for server in range(len(self.ports))), deadline_s, f"ZooKeeper has a leader: see {self.directory}")
 
     def start_one(self, server):
@@ -41,10 +40,7 @@ class ZooKeeper:
         for path, text in ((file, "".join(f"{key}={value}\n" for key, value in settings.items())), (data / "myid", str(server + 1))):
             path.write_text(text)
             path.chmod(0o644)
-        with open(self.directory / f"{server}.log", "ab") as log:
-            self.processes[server] = subprocess.Popen(
-                [*system.unprivileged(), *JAVA, *self.java_options, "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(file)],
-                stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
+        self.servers[server].run(*JAVA, *self.java_options, "org.apache.zookeeper.server.quorum.QuorumPeerMain", file)
 
     def mode(self, server):
         """standalone, leader or follower; nothing when it does not serve."""
@@ -60,18 +56,17 @@ class ZooKeeper:
         return next(server for server in range(len(self.ports)) if self.mode(server) in ("leader", "standalone"))
 
     def freeze(self):
-        system.send([process.pid for process in self.processes if process], signal.SIGSTOP)
+        for server in self.servers:
+            server.freeze()
 
     def thaw(self):
-        system.send([process.pid for process in self.processes if process], signal.SIGCONT)
+        for server in self.servers:
+            server.thaw()
 
     def kill(self, *servers):
         """These, or all."""
-        for server in servers or range(len(self.processes)):
-            process, self.processes[server] = self.processes[server], None
-            if process is not None:
-                process.kill()
-                process.wait(10)
+        for server in servers or range(len(self.servers)):
+            self.servers[server].kill()
 
 
 class ZooKeeperHerd(Herd):
@@ -84,17 +79,8 @@ class ZooKeeperHerd(Herd):
     def store_section(self, node):
         return {"zookeeper": {"hosts": self.zookeeper.hosts}}
 
-    def __enter__(self):
-        super().__enter__()
-        try:
-            self.zookeeper.start()
-        except BaseException:
-            self.zookeeper.kill()
-            raise
-        return self
+    def start_store(self):
+        self.zookeeper.start()
 
-    def clean_up(self, kind, error, trace):
-        for node in self.nodes:
-            node.destroy()
+    def kill_store(self):
         self.zookeeper.kill()
-        return super().clean_up(kind, error, trace)

@@ -1,15 +1,12 @@
 """A node without peers forms a cluster of one over an empty data directory, and over a full one only when it is told to."""
 import shutil
-import subprocess
 
 from herd import system
 from herd.cluster import Herd
 
 
 def start_with_flag(node):
-    with open(node.log, "ab") as log:
-        node.process = subprocess.Popen([*system.unprivileged(), str(node.herd.programs / "matriarch"), "run", str(node.file), "--form-new-cluster"], stdout=log, stderr=log,
-                                        stdin=subprocess.DEVNULL, cwd=node.directory, start_new_session=True)
+    node.process = node.spawn([node.programs / "matriarch", "run", node.file, "--form-new-cluster"])
 
 
 def test_a_lone_node_that_lost_its_store_is_not_taken_for_a_new_one(build):
