@@ -17,8 +17,7 @@ def execute(node, statement):
 
 
 def next_primary(herd, old, deadline_s=20):
-    return system.wait_until(lambda: next((node for node in herd.nodes if node is not old and node.get("/primary")[0] == 200), None), deadline_s,
-                             lambda: f"another primary{herd.diagnosis}")
+    return herd.wait_primary(deadline_s, other_than=old)
 
 
 def fill_a_file(node):
@@ -38,8 +37,7 @@ def wait_for_slots(herd):
 
 def switch_over(herd):
     old, new = herd.leader(), herd.candidate()
-    done = herd.ctl("switchover", "--candidate", new.name, "--force", timeout=60)
-    assert done.returncode == 0, done.stdout + done.stderr + herd.diagnosis
+    herd.do("switchover", "--candidate", new.name, "--force", timeout=60)
     return next_primary(herd, old)
 
 
@@ -230,8 +228,7 @@ def test_a_promotion_that_hangs_is_ended(build, ended_by):
         old.stop()
         system.wait_until(lambda: stuck.find("sleep 1000"), 20, lambda: f"the promotion hangs{herd.diagnosis}")
         if ended_by == "an operator":
-            done = herd.ctl("failover", "--candidate", other.name, "--force")
-            assert done.returncode == 0, done.stdout + done.stderr
+            herd.do("failover", "--candidate", other.name, "--force")
         assert next_primary(herd, old, 40) is (stuck if ended_by == "the end of the command" else other)
         herd.wait_healthy(60)
 

@@ -11,6 +11,7 @@ import pytest
 from herd import system
 from herd.day_two import DayTwo
 from herd.disk import small_disk
+from herd.marks import needs_root
 
 
 @pytest.fixture(scope="module")
@@ -35,15 +36,11 @@ def drop_table(cluster):
     return rows, moment
 
 
-def causes(cluster):
-    return {cause["code"] for cause in json.loads(cluster.ctl("status", "--json").stdout)["because"]}
-
-
 def test_the_first_backup_can_be_verified(cluster):
     assert [one["type"] for one in backups(cluster)] == ["full"]
     assert "every row was read" in cluster.do("backup", "verify")
     assert "; verified 2" in cluster.ctl("status").stdout
-    assert not causes(cluster) & {"backup_overdue", "repository_trouble", "archive_gap", "operation_unfinished"}
+    assert not cluster.causes().keys() & {"backup_overdue", "repository_trouble", "archive_gap", "operation_unfinished"}
 
 
 def test_a_mistyped_option_leaves_the_backups_working(cluster):
@@ -156,10 +153,10 @@ def test_a_gap_is_named_until_the_schedule_has_taken_a_backup(cluster):
     _, lost, _ = (cluster.archive_a_row() for _ in range(3))
     lost.write_bytes(b"")
     assert "the archive lacks" in cluster.refuses("backup", "verify")
-    assert {"archive_gap", "backup_unverified"} <= causes(cluster)
+    assert {"archive_gap", "backup_unverified"} <= cluster.causes().keys()
     before = backups(cluster)[-1]["ended"]
     cluster.configure(**{"matriarch.backup.every": "20s"})
-    system.wait_until(lambda: "archive_gap" not in causes(cluster), 60, "a new backup leads past the gap")
+    system.wait_until(lambda: "archive_gap" not in cluster.causes(), 60, "a new backup leads past the gap")
     cluster.configure(**{"matriarch.backup.every": "1d"})
     assert [one["type"] for one in backups(cluster) if one["ended"] > before] == ["diff"]
 
@@ -170,7 +167,7 @@ def test_a_repository_that_fails_is_named(cluster):
     directory.chmod(0)
     assert "Permission denied" in cluster.refuses("backup", "list")
     directory.chmod(0o750)
-    assert {"backup_overdue", "repository_trouble"} <= causes(cluster)
+    assert {"backup_overdue", "repository_trouble"} <= cluster.causes().keys()
 
 
 def test_damaged_pages_are_named_and_cost_no_sound_backup(build):
@@ -187,15 +184,15 @@ def test_damaged_pages_are_named_and_cost_no_sound_backup(build):
             table.write(b"damage")
         for _ in range(2):
             assert "wrong checksums" in cluster.refuses("backup", "now", "--type", "full", "--member", standby.name)
-        assert "damaged_pages" in causes(cluster)
+        assert "damaged_pages" in cluster.causes()
         cluster.do("switchover", "--force")
         cluster.wait_healthy()
         cluster.do("backup", "now")
         assert [(one["type"], one["usable"]) for one in backups(cluster)] == [("full", True), ("full", False), ("full", False), ("full", True)]
-        assert "damaged_pages" in causes(cluster)
+        assert "damaged_pages" in cluster.causes()
 
         # The second step of the advice finds the member running. Without certificates, only a primary's files can be read.
-        [cause] = [cause for cause in json.loads(cluster.ctl("status", "--json").stdout)["because"] if cause["code"] == "damaged_pages"]
+        [cause] = [cause for cause in cluster.report()["because"] if cause["code"] == "damaged_pages"]
         copy, read = (shlex.split(step["command"][step["command"].index(word):]) for step, word in zip(cause["steps"], (" reinit ", " backup ")))
         cluster.do(*copy, "--force")
         cluster.do(*read, "--dry-run")
@@ -203,7 +200,7 @@ def test_damaged_pages_are_named_and_cost_no_sound_backup(build):
         cluster.do("switchover", "--force")
         cluster.wait_healthy()
         cluster.do(*read)
-        assert "damaged_pages" not in causes(cluster)
+        assert "damaged_pages" not in cluster.causes()
 
 
 def test_a_backup_that_has_failed_its_trial_displaces_no_sound_one(build):
@@ -236,7 +233,7 @@ def test_an_outage_during_a_trial_spoils_no_backup(build):
         assert [one["usable"] for one in backups(alone)] == [True]
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
+@needs_root
 def test_a_trial_leaves_the_member_its_room(build):
     with DayTwo(build, size=1) as alone:
         node = alone.nodes[0]
@@ -277,7 +274,7 @@ def test_a_foreign_timeline_is_named(build):
         alone.start()
         alone.do("backup", "setup", "--repo", alone.repository, "--force")
         (alone.archive_a_row().parent.parent / "00000009.history").write_text("1\t0/3000000\tno recovery target specified\n")
-        assert "Another server" in alone.do("backup", "list") and "foreign_timeline" in causes(alone)
+        assert "Another server" in alone.do("backup", "list") and "foreign_timeline" in alone.causes()
         assert alone.rows_beside("--to", "now") == 1001
 
 
@@ -349,7 +346,7 @@ def test_a_restore_goes_back_without_a_lost_member(build, is_primary):
         assert cluster.add_row() == rows + 1
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
+@needs_root
 def test_the_repositorys_keys_cross_the_network_in_clear_only_if_that_is_allowed(build):
     with DayTwo(build, size=2, networked=True, postgresql={"parameters": {"archive_mode": "on"}}) as herd:
         herd.start()

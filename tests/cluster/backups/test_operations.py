@@ -1,5 +1,4 @@
 """An agent drives a long operation, and the command only follows (docs/operations.md)."""
-import json
 import re
 import shutil
 import signal
@@ -41,10 +40,6 @@ def follow(node, **body):
     return system.wait_until(look, 120, "it does not run any more")
 
 
-def status(cluster, node=None):
-    return json.loads(cluster.ctl("status", "--json", node=node).stdout)
-
-
 @pytest.mark.smoke
 def test_a_restore_goes_on_without_its_command_and_waits_for_the_decision(cluster):
     rows, words = mark(cluster, "first"), ("restore", "--to-name", "first", "--force")
@@ -52,7 +47,7 @@ def test_a_restore_goes_on_without_its_command_and_waits_for_the_decision(cluste
     command.send_signal(signal.SIGINT)
     assert command.wait() == 1
     assert "down until you decide" in cluster.do("operation", "follow")
-    system.wait_until(lambda: [member["state"] for member in status(cluster)["members"]] == ["held"] * 3, 5, "all say that they are held")
+    system.wait_until(lambda: [member["state"] for member in cluster.report()["members"]] == ["held"] * 3, 5, "all say that they are held")
     said = cluster.ctl("status").stdout
     assert said.splitlines()[1].split()[:5] == ["doing", "restore", "is", "at", "5/13:"] and "lost" not in said and "member remove" not in said
     assert all(node.get("/liveness")[0] == 200 for node in cluster.nodes)
@@ -122,7 +117,7 @@ def test_a_standby_that_is_lost_while_held_keeps_nobody_else_waiting(cluster):
     done = cluster.ctl("restore", "--finish", node=primary, timeout=120)
     assert done.returncode == 1 and f"--without {lost.name}" in done.stderr, done.stdout + done.stderr
     assert other.is_streaming() and other.query("SELECT count(*) FROM rows") == [(rows,)]
-    assert f"start {lost.name}" in status(cluster, primary)["next"][0]
+    assert f"start {lost.name}" in cluster.report(node=primary)["next"][0]
     lost.start()
     assert "The cluster is restored" in cluster.ctl("operation", "follow", node=primary, timeout=120).stdout
     cluster.all_have(rows)
@@ -138,7 +133,7 @@ def test_a_standby_that_returns_empty_is_named(cluster):
         shutil.rmtree(directory)
     emptied.start()
     assert f"add: --without {emptied.name}" in cluster.refuses("restore", "--finish")
-    assert any(f"--without {emptied.name}" in step for step in status(cluster)["next"])
+    assert any(f"--without {emptied.name}" in step for step in cluster.report()["next"])
     cluster.do("restore", "--finish", "--without", emptied.name)
     cluster.all_have(rows)
 
@@ -208,7 +203,7 @@ def test_a_stopped_upgrade_takes_no_other_options_and_outlasts_a_declined_rollba
         cluster.do("operation", "stop")
         assert f"has begun with --keep-back {kept}" in cluster.refuses(*words, "--keep-back", other)
         assert "Aborted" in cluster.refuses("upgrade-major", "--rollback")
-        assert status(cluster)["operation"]["state"] == "stopped"
+        assert cluster.report()["operation"]["state"] == "stopped"
         cluster.do("upgrade-major", "--rollback", "--force")
         cluster.all_have(1000, 15)
 

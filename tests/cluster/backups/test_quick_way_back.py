@@ -6,9 +6,7 @@ import time
 
 import pytest
 from herd import system
-from herd.day_two import DayTwo, fetched
-from test_backups import causes
-from upgrades.test_major_upgrade_evidence import alone, programs_with, upgrade
+from herd.day_two import DayTwo, fetched, programs_with, upgrade_to
 
 
 @pytest.fixture(scope="module")
@@ -52,9 +50,9 @@ def test_a_fetch_that_hangs_is_ended_by_stop_and_by_a_rollback(cluster):
 
 def test_no_server_stops_for_one_that_would_not_start(cluster):
     [standby], started = cluster.replicas(), cluster.leader().query("SELECT pg_postmaster_start_time()")
-    alone(standby, "ALTER SYSTEM SET shared_preload_libraries = 'uninstalled'")
+    standby.query("ALTER SYSTEM SET shared_preload_libraries = 'uninstalled'")
     said = cluster.refuses("restore", "--to-name", "then", "--force", "--finish")
-    alone(standby, "ALTER SYSTEM RESET ALL")
+    standby.query("ALTER SYSTEM RESET ALL")
     assert f"{standby.name}: " in said and "uninstalled" in said
     assert cluster.leader().query("SELECT pg_postmaster_start_time()") == started
 
@@ -62,9 +60,9 @@ def test_no_server_stops_for_one_that_would_not_start(cluster):
 def test_the_trial_finds_a_file_beside_the_data_directory(cluster):
     [standby] = cluster.replicas()
     (standby.directory / "own.so").symlink_to(f"{system.POSTGRES_BIN}/../lib/auto_explain.so")
-    alone(standby, "ALTER SYSTEM SET session_preload_libraries = '../own.so'")
+    standby.query("ALTER SYSTEM SET session_preload_libraries = '../own.so'")
     cluster.do("restore", "--to-name", "then", "--dry-run")
-    alone(standby, "ALTER SYSTEM RESET ALL")
+    standby.query("ALTER SYSTEM RESET ALL")
 
 
 def test_a_held_member_that_was_promoted_is_named_and_keeps_its_commits(cluster):
@@ -74,9 +72,9 @@ def test_a_held_member_that_was_promoted_is_named_and_keeps_its_commits(cluster)
     by_hand = "-o", "-c archive_mode=off -c synchronous_standby_names=", "-l", standby.directory / "by-hand.log"
     pg_ctl(standby, "start", "-D", standby.data, *by_hand)
     pg_ctl(standby, "promote", "-D", standby.data)
-    alone(standby, "CREATE TABLE only_here AS SELECT 'a commit by hand' AS note")
+    standby.query("CREATE TABLE only_here AS SELECT 'a commit by hand' AS note")
     [(file,)] = standby.query("SELECT pg_relation_filepath('only_here')")
-    system.wait_until(lambda: "two_primaries" in causes(cluster), 20, "status names it")
+    system.wait_until(lambda: "two_primaries" in cluster.causes(), 20, "status names it")
     said = cluster.do("restore", "--finish")
     cluster.all_have(1000)
     [kept] = standby.directory.glob("data.promoted-*")
@@ -156,7 +154,7 @@ def test_a_pg_upgrade_that_hangs_is_ended_with_its_server(upgradable):
     upgradable.write("CREATE UNLOGGED TABLE staging AS SELECT 1 AS one")
     primary = upgradable.leader()
     hang = f"{system.POSTGRES_BIN}/pg_ctl start -w -D {primary.data} -l /dev/null -o '-c listen_addresses='; touch {primary.directory}/hangs; sleep 600"
-    command = upgradable.until_step(7, *upgrade(programs_with(upgradable, "hanging", hang)))
+    command = upgradable.until_step(7, *upgrade_to(17, programs_with(upgradable, "hanging", hang)))
     system.wait_until((primary.directory / "hangs").exists, 30, "it hangs")
     upgradable.do("operation", "stop", "--now")
     assert not runs(f"postgres -D {primary.data}") and not runs(upgradable.work / "hanging/pg_upgrade")
@@ -171,7 +169,7 @@ def test_the_time_of_an_upgrade_that_was_taken_back_is_a_gap(upgradable):
     upgradable.do("backup", "setup", "--repo", upgradable.repository, "--force")
     upgradable.write("CREATE TABLE parted (n int) PARTITION BY LIST (n); CREATE TABLE part PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (1)")
     time.sleep(2)
-    rows, command = upgradable.add_row(), upgradable.until_step(14, *upgrade(), "--keep-back", upgradable.replicas()[0].name)
+    rows, command = upgradable.add_row(), upgradable.until_step(14, *upgrade_to(17), "--keep-back", upgradable.replicas()[0].name)
     upgradable.add_row()
     meanwhile = upgradable.now()
     command.communicate()
@@ -192,7 +190,7 @@ def test_the_time_of_an_upgrade_that_was_taken_back_is_a_gap(upgradable):
 def test_the_check_names_indexes_that_are_read_differently(build, version, named):
     with DayTwo(build, size=1) as single:
         single.start()
-        alone(single.leader(), "CREATE DATABASE books TEMPLATE template0 ENCODING UTF8 LOCALE 'C' LOCALE_PROVIDER icu ICU_LOCALE 'de'")
+        single.leader().query("CREATE DATABASE books TEMPLATE template0 ENCODING UTF8 LOCALE 'C' LOCALE_PROVIDER icu ICU_LOCALE 'de'")
         subprocess.run([f"{system.POSTGRES_BIN}/psql", f"{single.leader().dsn()} dbname=books", "-c", """
             CREATE EXTENSION pg_trgm; CREATE EXTENSION fuzzystrmatch; CREATE TABLE books (id int PRIMARY KEY, title text);
             CREATE INDEX by_words ON books USING gin (to_tsvector('simple', title)); CREATE INDEX by_trigrams ON books USING gin (title gin_trgm_ops);

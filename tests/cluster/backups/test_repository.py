@@ -1,7 +1,6 @@
 """What the repository gets besides backups, and when it takes no more (docs/backups.md)."""
 import contextlib
 import json
-import os
 import subprocess
 
 import pytest
@@ -9,6 +8,7 @@ from herd import system
 from herd.by_hand import psql
 from herd.day_two import DayTwo
 from herd.disk import small_disk
+from herd.marks import needs_root
 
 pytestmark = pytest.mark.long
 
@@ -30,10 +30,6 @@ def pgbackrest(cluster, *words):
 
 def files_of(cluster):
     return sorted(path for path in cluster.repository.rglob("*") if path.is_file())
-
-
-def findings(cluster):
-    return {one["code"]: one for one in json.loads(cluster.ctl("status", "--json").stdout)["because"]}
 
 
 def test_each_change_of_the_configuration_goes_there_encrypted(build):
@@ -70,14 +66,14 @@ def test_a_cluster_that_has_a_successor_changes_nothing_there(build):
         system.wait_until(lambda: node.query("SELECT failed_count > 0 FROM pg_stat_archiver") == [(True,)], 20, "its archiver is refused")
         for command in (("backup", "now", "--type", "full"), ("backup", "expire", "--force")):
             assert "has taken the repository over" in cluster.refuses(*command)
-        assert "has taken the repository over" in findings(cluster)["repository_trouble"]["text"]
+        assert "has taken the repository over" in cluster.causes()["repository_trouble"]["text"]
         assert files_of(cluster) == before
         cluster.do("edit-config", "--force", "-s", "matriarch.backup.generation=1")
         system.wait_until(lambda: "Error" not in cluster.ctl("backup", "now").stderr, 30, "it is the successor now")
         assert "must not go down" in cluster.refuses("edit-config", "--force", "-s", "matriarch.backup.generation=null")
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="it mounts a file system")
+@needs_root
 def test_a_full_one_is_named_and_expire_makes_room(build):
     with backed_up(build, size_mb=200) as cluster:
         cluster.write("CREATE TABLE noise AS SELECT sha256(number::text::bytea) FROM generate_series(1, 700000) number")
@@ -87,11 +83,11 @@ def test_a_full_one_is_named_and_expire_makes_room(build):
         older, newer = sorted(path.name for path in cluster.repository.glob("backup/*/2*F"))
         subprocess.run(["dd", "if=/dev/zero", f"of={cluster.repository}/other", "bs=64k"], stderr=subprocess.DEVNULL)
         assert "the repository is full" in cluster.refuses("backup", "now")
-        assert "backup expire" in json.dumps(findings(cluster)["repository_full"])
+        assert "backup expire" in json.dumps(cluster.causes()["repository_full"])
         assert older in cluster.do("backup", "expire", "--dry-run") and (cluster.repository / "backup" / cluster.scope / older).exists()
         cluster.refuses("backup", "expire")  # nobody has said yes
         cluster.do("backup", "expire", "--force")
-        assert "repository_full" not in findings(cluster)
+        assert "repository_full" not in cluster.causes()
         cluster.do("backup", "expire", "--force")
         assert [path.name for path in cluster.repository.glob("backup/*/2*F")] == [newer]
         cluster.archive_a_row()

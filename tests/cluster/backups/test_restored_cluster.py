@@ -16,11 +16,6 @@ CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN INSER
 CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit()"""
 
 
-def alone(node, statement, *values):
-    with contextlib.closing(node.connect()) as connection:
-        connection.cursor().execute(statement, values or None)
-
-
 @contextlib.contextmanager
 def backed_up(build, size=2, **parameters):
     with DayTwo(build, size=size, newer_pgbackrest=True, postgresql={"parameters": {"archive_mode": "on"} | parameters}) as cluster:
@@ -73,7 +68,7 @@ def test_the_agents_database_is_made_if_the_target_has_none(build):
 
 def test_a_prepared_transaction_does_not_hold_up_a_trial(build):
     with backed_up(build, size=1, max_prepared_transactions=5) as cluster:
-        alone(cluster.leader(), "BEGIN; ALTER TABLE rows ADD more int; PREPARE TRANSACTION 'it''s open'")
+        cluster.leader().query("BEGIN; ALTER TABLE rows ADD more int; PREPARE TRANSACTION 'it''s open'")
         cluster.do("backup", "now")
         assert "is good" in cluster.ctl("backup", "verify", timeout=60).stdout
         assert cluster.leader().query("SELECT gid FROM pg_prepared_xacts") == [("it's open",)]
@@ -97,11 +92,11 @@ def test_a_prepared_transaction_and_a_recovery_conf_of_its_own_stop_no_standby(b
         type(standby).write_settings(standby)
         cluster.do("reload", cluster.scope, standby.name, "--force")
         system.wait_until(lambda: standby.query("SHOW recovery_min_apply_delay") == [("1ms",)], 20, "it is delayed")
-        alone(cluster.leader(), "BEGIN; INSERT INTO rows VALUES (0); PREPARE TRANSACTION 'open'")
+        cluster.leader().query("BEGIN; INSERT INTO rows VALUES (0); PREPARE TRANSACTION 'open'")
         mark(cluster)
-        alone(cluster.leader(), "COMMIT PREPARED 'open'")
+        cluster.leader().query("COMMIT PREPARED 'open'")
         assert "Not every standby" not in restore(cluster)
-        alone(cluster.leader(), "COMMIT PREPARED 'open'")
+        cluster.leader().query("COMMIT PREPARED 'open'")
         system.wait_until(lambda: standby.rows_so_far("SELECT count(*) FROM rows") == [(1001,)], 10, "the standby follows")
 
 
@@ -124,9 +119,9 @@ def test_on_13_with_large_wal_files_and_a_login_that_had_expired(build, monkeypa
 
 def test_what_an_earlier_recovery_left_in_a_tablespace_is_not_taken_for_data(build):
     with backed_up(build, size=1) as cluster:
-        alone(cluster.leader(), f"CREATE TABLESPACE brief LOCATION '{system.owned_directory(cluster.work / 'brief')}'")
+        cluster.leader().query(f"CREATE TABLESPACE brief LOCATION '{system.owned_directory(cluster.work / 'brief')}'")
         mark(cluster)
-        alone(cluster.leader(), "DROP TABLESPACE brief")
+        cluster.leader().query("DROP TABLESPACE brief")
         assert cluster.rows_beside("--to-name", "then") == 1000
         cluster.do("restore", "--to-name", "then", "--beside", cluster.leader().directory / "first")
         assert "an earlier drill" in cluster.refuses("restore", "--to-name", "then", "--beside", cluster.leader().directory / "again")
@@ -139,7 +134,7 @@ def test_a_trial_reads_materialized_views_and_needs_no_lock_for_all(build):
         assert "the schema was not tried" in cluster.do("upgrade-major", "--to", 17, "--bin-dir", fetched(17), "--check")
         cluster.write("CREATE MATERIALIZED VIEW report AS SELECT 1")
         cluster.do("backup", "verify")
-        alone(cluster.leader(), "CHECKPOINT")
+        cluster.leader().query("CHECKPOINT")
         (cluster.leader().data / cluster.leader().query("SELECT pg_relation_filepath('report')")[0][0]).unlink()
         cluster.do("backup", "now", "--type", "full", "--member", cluster.leader().name)
         assert "public.report of postgres cannot be read" in cluster.refuses("backup", "verify")
@@ -150,7 +145,7 @@ def test_a_subscription_skips_no_rows_unseen(build):
     with backed_up(build) as cluster, DayTwo(build, size=1, **logical) as publisher:
         publisher.start()
         publisher.write("CREATE PUBLICATION feed FOR TABLE rows")
-        alone(cluster.leader(), "CREATE SUBSCRIPTION feed CONNECTION %s PUBLICATION feed", publisher.leader().dsn())
+        cluster.leader().query(f"CREATE SUBSCRIPTION feed CONNECTION '{publisher.leader().dsn()}' PUBLICATION feed")
         cluster.all_have(2000)
         cluster.write(AUDIT)
         mark(cluster)

@@ -1,23 +1,21 @@
 """Every key that says "reload" is changed in the file of a running node, and seen in force. A key that no test covers fails the first one."""
 import base64
 import json
-import os
 import re
 import signal
 import socket
 import ssl
-import urllib.request
 from contextlib import closing, contextmanager
 
 import psycopg2
 import pytest
-import requests
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-from herd import system
+from herd import system, web
 from herd.authority import Authority, publish
-from herd.by_hand import psql
+from herd.by_hand import psql, send
 from herd.cluster import Herd
 from herd.etcd import in_base64
+from herd.marks import needs_root
 from herd.node import PASSWORDS
 from herd.reloading import Spy, change, keys_that_say_reload, own_bin_dir, reload, see
 from herd.routers import Pgbouncer
@@ -79,9 +77,7 @@ def pair(build):
 
 def ask(node, method="DELETE", path="/restart", scheme="http", **options):
     """By default a change that changes nothing: 404 for who is let in."""
-    with requests.Session() as session:
-        session.trust_env = False
-        return session.request(method, f"{scheme}://{node.host}:{node.rest_port}{path}", timeout=20, **options)
+    return send(node, method, path, timeout=20, scheme=scheme, **options)
 
 
 def answers(node, status, *request, **options):
@@ -89,9 +85,7 @@ def answers(node, status, *request, **options):
 
 
 def command(node, name, *words):
-    done = node.herd.ctl(name, node.herd.scope, *words, "--force", node=node)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done
+    return node.herd.expect(0, name, node.herd.scope, *words, "--force", node=node)
 
 
 def says(node, pattern, file=None):
@@ -164,9 +158,8 @@ def test_addresses_and_headers(node):
 
 
 def member_key(node):
-    body = json.dumps({"key": in_base64(f"/service/{node.herd.scope}/members/{node.name}")}).encode()
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.store_port}/v3/kv/range", body, 10) as answer:
-        return base64.b64decode(json.load(answer)["kvs"][0]["value"]).decode()
+    found = web.post(f"http://127.0.0.1:{node.store_port}/v3/kv/range", {"key": in_base64(f"/service/{node.herd.scope}/members/{node.name}")}, 10)
+    return base64.b64decode(found["kvs"][0]["value"]).decode()
 
 
 @covers("restapi", "allowlist allowlist_include_members authentication.username authentication.password authentication.second_password")
@@ -195,7 +188,7 @@ def test_who_may_change_something(node):
 
 
 @covers("matriarch", "insecure_api")
-@pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
+@needs_root
 def test_other_hosts(build):
     with running(build, 1, networked=True, capabilities=("net_admin", "net_raw")) as herd:
         node = herd.nodes[0]

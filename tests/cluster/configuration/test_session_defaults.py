@@ -6,6 +6,7 @@ import psycopg2
 import pytest
 from herd import system
 from herd.pair import pair
+from herd.sql import in_session
 
 # name, value, first version. transaction_timeout also limits the login, before any option counts. PostgreSQL's WAL receiver goes by the
 # defaults: it needs a moment between its commands, and before 15 its sender loads the libraries.
@@ -37,14 +38,7 @@ def ask(node, *statements):
     own = {name: 0 for name in defaults_for(node) if name.endswith("timeout")}
     own |= {"default_transaction_read_only": "off", "local_preload_libraries": "", "role": "none", "jit": "off"}
     connection = psycopg2.connect(node.dsn(), connect_timeout=10, options=" ".join(f"-c {name}={value}" for name, value in own.items()))
-    try:
-        connection.autocommit = True
-        cursor = connection.cursor()
-        for statement in statements:
-            cursor.execute(statement)
-        return cursor.fetchall() if cursor.description else None
-    finally:
-        connection.close()
+    return in_session(connection, *statements)
 
 
 def copy_fail_over_and_rewind(herd, first, second):

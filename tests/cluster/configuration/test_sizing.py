@@ -26,12 +26,6 @@ def becomes(node, name, value):
     system.wait_until(lambda: shown(node, name) == value, 30, lambda: f"{name} is {value} on {node.name}, not {shown(node, name)}")
 
 
-def run(herd, *words, **options):
-    done = herd.ctl(*words, **options)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
-
-
 @pytest.mark.skipif(os.geteuid() != 0, reason="control groups need root")
 def test_hosts_with_1_and_8_gb_each_start_lead_and_follow(build):
     with contextlib.ExitStack() as limits, Herd(build, dynamic=DERIVED) as herd:
@@ -43,16 +37,16 @@ def test_hosts_with_1_and_8_gb_each_start_lead_and_follow(build):
         herd.start(90)
         herd.leader().query("CREATE TABLE led (name text); SELECT 1")
         for node in sorted(herd.nodes, key=lambda one: one.is_leader()):
-            run(herd, "switchover", "--candidate", node.name, "--force")
+            herd.do("switchover", "--candidate", node.name, "--force")
             herd.wait_healthy()
             node.query(f"INSERT INTO led VALUES ('{node.name}'); SELECT 1")
         for node in herd.nodes:
             system.wait_until(lambda node=node: node.query("SELECT count(*) FROM led") == [(3,)], 30, f"{node.name} has all rows")
         assert [shown(node, "shared_buffers") for node in herd.nodes] == ["256MB", "2GB", "512MB"]
         assert shown(small, "work_mem") != shown(large, "work_mem")
-        run(herd, "wait", "--for", "verdict=ok", "--for", "no-pending-restart", "--stable", "3s")
-        assert "a quarter of the 1.0 GB that its control group allows" in run(herd, "config", "explain", "shared_buffers", node=small)
-        run(herd, "reinit", "--force", "--wait", (small if not small.is_leader() else large).name)
+        herd.do("wait", "--for", "verdict=ok", "--for", "no-pending-restart", "--stable", "3s")
+        assert "a quarter of the 1.0 GB that its control group allows" in herd.do("config", "explain", "shared_buffers", node=small)
+        herd.do("reinit", "--force", "--wait", (small if not small.is_leader() else large).name)
         herd.wait_healthy()
         assert [shown(node, "shared_buffers") for node in herd.nodes] == ["256MB", "2GB", "512MB"], "a copy brings its source's files"
 
@@ -68,7 +62,7 @@ def test_an_existing_cluster_is_offered_them_and_what_the_site_sets_wins(build):
         assert (shown(node, "shared_buffers"), shown(node, "checkpoint_timeout")) == ("128MB", "5min")
         [offer] = [one["command"] for one in json.loads(herd.ctl("doctor", "--json").stdout)["offers"] if one["name"] == "derived_parameters"]
         for command in offer.split(" && "):
-            run(herd, *command[command.index("edit-config" if "edit-config" in command else "rolling-restart"):].split(), "--force")
+            herd.do(*command[command.index("edit-config" if "edit-config" in command else "rolling-restart"):].split(), "--force")
         becomes(node, "shared_buffers", "1GB")
         assert shown(node, "checkpoint_timeout") == "15min"
 
@@ -76,7 +70,7 @@ def test_an_existing_cluster_is_offered_them_and_what_the_site_sets_wins(build):
             file.write("max_wal_size = 3GB  # ours\n")
         node.query("SELECT pg_reload_conf()")
         becomes(node, "max_wal_size", "3GB")
-        assert "= 3GB\n  from       postgresql.base.conf\n  overrides" in run(herd, "config", "explain", "max_wal_size")
+        assert "= 3GB\n  from       postgresql.base.conf\n  overrides" in herd.do("config", "explain", "max_wal_size")
         herd.configure(**{"postgresql.parameters.work_mem": "9MB"})
         becomes(node, "work_mem", "9MB")
 
@@ -111,5 +105,5 @@ def test_a_host_that_refuses_the_shared_memory_runs_with_less(build):
         node.extra["matriarch"] = {"memory": "4GB"}
         herd.start()
         assert (shown(node, "shared_buffers"), shown(node, "checkpoint_timeout")) == ("128MB", "15min")
-        assert "runs PostgreSQL with shared_buffers=128MB" in run(herd, "events")
+        assert "runs PostgreSQL with shared_buffers=128MB" in herd.do("events")
         assert "did not start with the derived 1GB" in herd.ctl("doctor").stdout

@@ -32,10 +32,6 @@ def herd(build):
         yield herd
 
 
-def causes(herd):
-    return {cause["code"]: cause for cause in json.loads(herd.ctl("status", "--json").stdout)["because"]}
-
-
 def take_processes_from(node):
     assert system.run([*node.prefix, "prlimit", f"--pid={node.postmaster()}", "--nproc=1:"]).returncode == 0
 
@@ -144,7 +140,7 @@ def test_lost_large_packets_are_named_where_nobody_can_take_over(build, size, mo
             cause = system.wait_until(lambda: (said := herd.ctl("status", "--json", node=primary).stdout) and next(
                 (one for one in json.loads(said)["because"] if one["code"] == "large_packets_lost"), None), 40, lambda: herd.ctl("status", node=primary).stdout)
             assert cause["member"] == primary.name and all(node.name in cause["text"] for node in herd.nodes if node is not primary)
-        system.wait_until(lambda: "large_packets_lost" not in causes(herd), 40, "the finding ends")
+        system.wait_until(lambda: "large_packets_lost" not in herd.causes(), 40, "the finding ends")
         assert herd.wait_leader() is primary
 
 
@@ -154,7 +150,7 @@ def test_a_primary_that_commits_stays_when_only_the_api_loses_large_packets(herd
         client.wait_for_acks(1)
         ports = ", ".join(str(node.rest_port) for node in herd.nodes)
         stack.enter_context(disturbances.dropping(herd, [primary], f"tcp dport {{ {ports} }} meta length > 1450"))
-        system.wait_until(lambda: "large_packets_lost" in causes(herd), 40, lambda: herd.ctl("status").stdout)
+        system.wait_until(lambda: "large_packets_lost" in herd.causes(), 40, lambda: herd.ctl("status").stdout)
         assert client.wait_for_acks(3) is primary and not client.writers[primary].errors
 
 
@@ -162,7 +158,7 @@ def test_a_host_whose_server_would_not_start_again_is_not_drained(herd):
     primary = herd.wait_ready()
     standby = next(node for node in herd.nodes if node is not primary)
     psql(standby, "ALTER SYSTEM SET shared_preload_libraries = 'not_installed'", "SELECT pg_reload_conf()")
-    system.wait_until(lambda: "library_missing" in causes(herd), 75, lambda: herd.ctl("status").stdout)
+    system.wait_until(lambda: "library_missing" in herd.causes(), 75, lambda: herd.ctl("status").stdout)
     before = standby.postmaster()
     done = herd.ctl("drain", node=standby)
     assert done.returncode == 1 and "not_installed" in done.stderr

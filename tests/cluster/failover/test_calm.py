@@ -147,8 +147,7 @@ def test_a_restart_does_not_wait_for_the_archiver(build, hangs):
         leader = herd.leader()
         for _ in range(12):
             leader.query("SELECT pg_logical_emit_message(false, 'test', ''), pg_switch_wal()")
-        done = herd.ctl("restart", herd.scope, "--force", timeout=60)
-        assert done.returncode == 0, done.stdout + done.stderr
+        herd.do("restart", herd.scope, "--force", timeout=60)
         assert len(files_in(archive)) < 12
         said = leader.log.read_text()
         assert ("so that the restart goes on" in said) == hangs and "not properly shut down" not in said
@@ -173,8 +172,7 @@ def test_a_switchover_does_not_wait_for_the_archiver(build, how):
                 leader.query("SELECT pg_switch_wal()")
             at = time.monotonic()
             if how == "switchover":
-                done = herd.ctl("switchover", herd.scope, "--leader", leader.name, "--candidate", target.name, "--force", timeout=60)
-                assert done.returncode == 0, done.stdout + done.stderr
+                herd.do("switchover", herd.scope, "--leader", leader.name, "--candidate", target.name, "--force", timeout=60)
                 assert "the stop waits until archive_command" in herd.ctl("status").stdout
             else:
                 system.send([leader.guardian()], signal.SIGTERM)

@@ -91,8 +91,7 @@ def test_store_restore_brings_back_the_configuration_and_undoes_no_failover(buil
         [(sender,)] = voter.query(f"SELECT pid FROM pg_stat_replication WHERE application_name = '{old.name}'")
         system.send([sender], signal.SIGSTOP)
         voter.query("CREATE TABLE kept AS SELECT 1 AS id; SELECT 1")
-        restored = herd.ctl("store", "restore", "--force", str(file), node=third)
-        assert restored.returncode == 0, restored.stderr
+        herd.do("store", "restore", "--force", str(file), node=third)
         # The restore ends the lease, so the primary may be another by now.
         system.wait_until(lambda: herd.wait_leader(60).query("SHOW work_mem") == [("4MB",)], 30, "the primary has the old configuration")
         system.send([sender], signal.SIGCONT)

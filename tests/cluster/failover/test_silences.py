@@ -1,6 +1,4 @@
 """With the settings of `create`, a healthy primary outlasts what the manual says it bears, and `status` blames the right thing."""
-import json
-import os
 import re
 import subprocess
 
@@ -9,9 +7,10 @@ from herd import disturbances, system
 from herd.client import Client
 from herd.created import settings_of_create
 from herd.hosts import STORES
+from herd.marks import needs_root
 from herd.reloading import reload
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
+pytestmark = needs_root
 
 
 @pytest.fixture(scope="module")
@@ -22,7 +21,7 @@ def herd(build):
 
 
 def first_causes(herd):
-    return [cause["code"] for cause in json.loads(herd.ctl("status", "--json").stdout)["because"] if not cause["follows"]]
+    return [cause["code"] for cause in herd.report()["because"] if not cause["follows"]]
 
 
 def test_no_recovery_of_the_store_while_only_its_port_is_closed(build):
@@ -59,8 +58,7 @@ def test_no_recovery_of_the_store_beside_a_primary_that_serves_without_it(build)
         assert refused.returncode == 1 and "runs without its agent" in refused.stderr, refused.stdout + refused.stderr
         stopped.stop()
         system.kill_family(int((primary.data / "postmaster.pid").read_text().split()[0]))
-        recovered = herd.ctl("store", "recover", "--force", node=stopped)
-        assert recovered.returncode == 0, recovered.stderr
+        herd.do("store", "recover", "--force", node=stopped)
 
 
 @pytest.mark.parametrize("disturb, seconds", [(disturbances.pause_host, 1), (disturbances.lose_link, 1), (disturbances.lose_network, 5),

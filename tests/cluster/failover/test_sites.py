@@ -1,6 +1,5 @@
 """Five nodes in three sites, 10 ms apart (docs/sites.md). The tests run in order."""
 import json
-import os
 import time
 import urllib.error
 import urllib.request
@@ -10,8 +9,9 @@ from herd import system
 from herd.client import Client
 from herd.distance import Distance
 from herd.hosts import Hosts, takeover_settings
+from herd.marks import needs_root
 
-pytestmark = [pytest.mark.long, pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")]
+pytestmark = [pytest.mark.long, needs_root]
 SITES = "AABBC"
 
 

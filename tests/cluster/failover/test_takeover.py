@@ -1,6 +1,5 @@
 """A silent primary is replaced long before its lease of 30 s ends, and confirms nothing that its successor lacks (docs/takeover.md)."""
 import contextlib
-import os
 import signal
 import subprocess
 import time
@@ -9,10 +8,10 @@ import pytest
 from herd import system
 from herd.client import Client
 from herd.hosts import STORES, takeover_settings
+from herd.marks import needs_root
 from herd.reloading import reload
 
 LONG_BEFORE_THE_LEASE_ENDS_S = 10
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
 
 
 @contextlib.contextmanager

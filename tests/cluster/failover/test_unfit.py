@@ -1,6 +1,5 @@
 """A member that runs and cannot serve gives way, and `status` promises writes only after a commit. Judged by an application's rows."""
 import contextlib
-import json
 import os
 import re
 import signal
@@ -41,7 +40,7 @@ def serves_again(herd, application):
 
 
 def causes(herd):
-    return {cause["code"]: cause["text"] for cause in json.loads(herd.ctl("status", "--json").stdout)["because"]}
+    return {cause["code"]: cause["text"] for cause in herd.report()["because"]}
 
 
 def await_cause(herd, code, deadline_s=20):

@@ -1,8 +1,13 @@
 """What an operator does to a node without Matriarch's commands."""
+import contextlib
 import json
 import signal
+import subprocess
+import tempfile
+from pathlib import Path
 
 import psycopg2
+import requests
 
 from . import sql, system
 
@@ -38,3 +43,22 @@ def own_view(node):
 
 def wait_for_complaint(node, words):
     system.wait_until(lambda: words in (own_view(node).get("complaint") or ""), 30, lambda: f"'{words}' in {own_view(node)}\n{node.tail()}")
+
+
+def send(node, method, path, auth=None, timeout=30, scheme=None, **options):
+    """A request to its API, past any proxy of the environment. `options` are those of the library `requests`."""
+    with requests.Session() as session:
+        session.trust_env = False
+        url = f"{scheme}://{node.host}:{node.rest_port}{path}" if scheme else node.url(path)
+        return session.request(method, url, auth=auth, timeout=timeout, **options)
+
+
+@contextlib.contextmanager
+def receiving_wal(source, below):
+    """pg_receivewal with that connection string, into a new directory. It confirms at once."""
+    directory = system.owned_directory(Path(tempfile.mkdtemp(dir=below)))
+    with subprocess.Popen([*system.unprivileged(), system.POSTGRES_BIN / "pg_receivewal", "--synchronous", "-n", "-D", directory, "-d", source], cwd="/") as process:
+        try:
+            yield
+        finally:
+            process.kill()

@@ -117,6 +117,11 @@ class Herd:
             return found if found is not other_than else None
         return system.wait_until(other_leader, deadline_s, lambda: f"one leader{' other than ' + other_than.name if other_than else ''}{self.diagnosis}")
 
+    def wait_primary(self, deadline_s, other_than):
+        """It takes writes, which whoever has the lock does not at once."""
+        return system.wait_until(lambda: next((node for node in self.nodes if node is not other_than and node.get("/primary")[0] == 200), None), deadline_s,
+                                 lambda: f"another primary{self.diagnosis}")
+
     def replicas(self):
         leader = self.leader()
         return [node for node in self.nodes if node is not leader and node.is_in_sight]
@@ -172,10 +177,32 @@ class Herd:
         node = node or next(n for n in self.nodes if n.process is not None)
         return system.run([*node.prefix, str(self.programs / "matriarch"), "-c", str(node.file), *arguments], **options)
 
+    def do(self, *words, **options):
+        """A command that must succeed. Returns its standard output."""
+        return self.expect(0, *words, **options).stdout
+
+    def says(self, *words, code=0, timeout=180, **options):
+        """A command that must end with that code. Returns all that it printed."""
+        done = self.expect(code, *words, timeout=timeout, **options)
+        return done.stdout + done.stderr
+
+    def expect(self, code, *words, **options):
+        done = self.ctl(*map(str, words), **{"input": ""} | options)
+        print(f"$ {' '.join(map(str, words))}\n{done.stdout}{done.stderr}")
+        assert done.returncode == code, done.stdout + done.stderr + self.diagnosis
+        return done
+
+    def report(self, *words, **options):
+        """`status --json`, whatever its verdict. `words` come before the command."""
+        return json.loads(self.ctl(*words, "status", "--json", **options).stdout)
+
+    def causes(self, **options):
+        """What `status` finds, by its code."""
+        return {cause["code"]: cause for cause in self.report(**options)["because"]}
+
     def configure(self, **settings):
         """Changes the dynamic configuration, as an operator does."""
-        done = self.ctl("edit-config", self.scope, *[word for name, value in settings.items() for word in ("--set", f"{name}={value}")], "--force")
-        assert done.returncode == 0, done.stdout + done.stderr
+        system.stdout_of(self.ctl("edit-config", self.scope, *[word for name, value in settings.items() for word in ("--set", f"{name}={value}")], "--force"))
 
     def wait_for_lease_of(self, ttl_s):
         """A new ttl holds only when the leader has exchanged its lease."""

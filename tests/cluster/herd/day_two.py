@@ -3,6 +3,7 @@ import contextlib
 import functools
 import re
 import subprocess
+from pathlib import Path
 
 import psycopg2
 
@@ -38,12 +39,6 @@ class DayTwo(Herd):
         for node in self.nodes:
             node.write_settings = lambda: None  # an upgrade changes the file
         self.write("CREATE TABLE rows AS SELECT generate_series(1, 1000) AS number")
-
-    def do(self, *words):
-        done = self.ctl(*map(str, words), stdin=subprocess.DEVNULL)
-        print(f"$ {' '.join(map(str, words))}\n{done.stdout}{done.stderr}")
-        assert done.returncode == 0, done.stdout + done.stderr
-        return done.stdout
 
     def refuses(self, *words):
         done = self.ctl(*map(str, words), stdin=subprocess.DEVNULL)
@@ -124,3 +119,24 @@ class DayTwo(Herd):
         for node in self.nodes:
             node.start()
         system.wait_until(lambda: self.ctl("show-config").returncode == 0, 30, "the store is back")
+
+
+def upgrade_to(version, bin_dir=None):
+    return "upgrade-major", "--to", version, "--bin-dir", bin_dir or fetched(version), "--force"
+
+
+def programs_with(cluster, name, before_pg_upgrade=":", after_pg_upgrade=":"):
+    """PostgreSQL 17, with something that happens in the real run of pg_upgrade."""
+    real, directory = Path(fetched(17)), cluster.work / name
+    directory.mkdir()
+    for program in real.iterdir():
+        (directory / program.name).symlink_to(program)
+    (directory / "pg_upgrade").unlink()
+    (directory / "pg_upgrade").write_text(f"""#!/bin/sh -e
+case "$*" in *--check*) exec {real}/pg_upgrade "$@";; esac
+{before_pg_upgrade}
+{real}/pg_upgrade "$@"
+{after_pg_upgrade}
+""")
+    (directory / "pg_upgrade").chmod(0o755)
+    return directory

@@ -19,8 +19,7 @@ def live_through_its_days(herd, store, on_leader=lambda node: None):
         assert herd.wait_leader(20) is first
         assert herd.wait_healthy(20) is first  # which also waits until it has the store again
 
-        done = herd.ctl("switchover", herd.scope, "--leader", first.name, "--candidate", herd.candidate().name, "--force")
-        assert done.returncode == 0, done.stdout + done.stderr
+        herd.do("switchover", herd.scope, "--leader", first.name, "--candidate", herd.candidate().name, "--force")
         second = herd.wait_leader(30, other_than=first)
         on_leader(second)
         herd.wait_healthy(60)

@@ -1,6 +1,5 @@
 """A plain server with a shop in it, a new cluster to import that into, and a client that writes to whichever lets it."""
 import contextlib
-import json
 import subprocess
 import threading
 import time
@@ -11,6 +10,7 @@ import psycopg2
 from . import system
 from .day_two import DayTwo, fetched
 from .node import PASSWORDS
+from .sql import in_session
 
 SECRET = "it's the s0urce \\secret"
 SHOP = """
@@ -52,9 +52,7 @@ def connect(port, database="shop", user="postgres"):
 
 
 def ask(port, sql, database="shop", user="postgres"):
-    with contextlib.closing(connect(port, database, user)) as connection:
-        (cursor := connection.cursor()).execute(sql)
-        return cursor.fetchall() if cursor.description else []
+    return in_session(connect(port, database, user), sql) or []
 
 
 def is_open(port, database="shop"):
@@ -131,7 +129,7 @@ class Target(DayTwo):
 
     def findings(self):
         """Without those that any cluster of two has."""
-        found = {cause["code"] for cause in json.loads(self.ctl("status", "--json").stdout)["because"]}
+        found = set(self.causes())
         return found - ({"no_candidate", "store_few_voters"} if len(self.nodes) == 2 else set())
 
 
@@ -183,3 +181,19 @@ class Customer(threading.Thread):
         tokens = {token for token, in side.ask("SELECT token FROM orders")}
         assert {token for token, _, _ in self.confirmed} <= tokens
         assert side.ask("SELECT (SELECT count(*) FROM audit), (SELECT n FROM counter)") == [(len(tokens), len(tokens))]
+
+
+@contextlib.contextmanager
+def sides(build, size=2, version=None, source_version=None, **source):
+    with Target(build, size, version) as target:
+        plain = Source(target, source_version, **source)
+        target.start()
+        yield plain, target
+
+
+def start(source, target):
+    return target.do("import", "start", *target.naming(source), "--force")
+
+
+def await_finding(target, code):
+    system.wait_until(lambda: code in target.findings(), 30, f"status names {code}")

@@ -3,6 +3,7 @@ import shlex
 import shutil
 import socket
 import subprocess
+import time
 
 import psycopg2
 
@@ -10,6 +11,8 @@ from . import sql, system
 from .node import PASSWORDS
 from .system import PROJECT
 from .writer import Stopped, Writer
+
+RIGHTS = ("net_admin", "net_raw")  # what nodes need for a VirtualIp
 
 
 class Router:
@@ -198,6 +201,23 @@ class VipManager(Router):
             self.drop_address(node)
 
 
+class VirtualIp(Router):
+    program = "vip"
+
+    def __init__(self, herd, host, width):
+        super().__init__(herd)
+        self.host, self.port = host, herd.nodes[0].postgres_port
+        for node in herd.nodes:
+            node.postgres_port = self.port
+            node.extra = {"postgresql": {"listen": f"*:{self.port}"}, "matriarch": {"vip": {"address": f"{host}/{width}", "interface": "eth0"}}}
+
+    def holders(self):
+        return [node for node in self.herd.nodes if f" {self.host}/" in system.run(["ip", "-n", node.place.name, "-o", "address"]).stdout]
+
+    def wait_for_holder(self, node):
+        system.wait_until(lambda: self.holders() == [node], 10, lambda: f"{node.name} alone has the address{self.herd.diagnosis}")
+
+
 class Client(Writer):
     """An application that knows the router's address and nothing else: after any error it connects again."""
 
@@ -226,3 +246,25 @@ def writes_to_an_old_primary(clients, others):
         for ack in writer.acks:
             began[ack.timeline] = min(ack.acknowledged, began.get(ack.timeline, ack.acknowledged))
     return [ack for client in clients for ack in client.acks if any(timeline > ack.timeline and ack.sent > at for timeline, at in began.items())]
+
+
+def first_after(writers, timeline):
+    return min((ack.acknowledged for writer in writers for ack in writer.acks if ack.timeline > timeline), default=None)
+
+
+# ---- faults: each returns the moment it began, and a function that makes it good ----
+
+def kill(herd, leader, way):
+    at = leader.kill_everything()
+    way.lose_host(leader)
+
+    def start_again():
+        leader.start()
+        way.regain_host(leader)
+    return at, start_again
+
+
+def cut(herd, leader, way):
+    at = time.monotonic()
+    leader.place.cut()
+    return at, leader.place.mend

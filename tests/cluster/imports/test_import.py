@@ -1,35 +1,18 @@
 """`matriarch import` from a plain server (docs/import.md), judged by the rows and by who gets in."""
 import contextlib
-import json
 import subprocess
 import time
 
 import psycopg2
 import pytest
 from herd import system
-from herd.importing import OURS, Customer, Source, Target, connect, is_open
+from herd.importing import OURS, Customer, await_finding, connect, is_open, sides, start
 from herd.node import PASSWORDS
-
-
-@contextlib.contextmanager
-def sides(build, size=2, version=None, source_version=None, **source):
-    with Target(build, size, version) as target:
-        plain = Source(target, source_version, **source)
-        target.start()
-        yield plain, target
-
-
-def start(source, target):
-    return target.do("import", "start", *target.naming(source), "--force")
 
 
 def await_same_orders(source, target):
     digest = "SELECT count(*), sum(id), sum(token) FROM orders"
     system.wait_until(lambda: source.ask(digest) == target.ask(digest), 30, "both sides have the same orders")
-
-
-def await_finding(target, code):
-    system.wait_until(lambda: code in target.findings(), 30, f"status names {code}")
 
 
 @pytest.mark.smoke
@@ -299,7 +282,7 @@ def test_a_write_at_the_closed_source_is_a_risk_and_a_lost_source_is_left(build)
         target.do("import", "cut", "--force")
         source.ask("INSERT INTO notes VALUES ('by a superuser')")
         await_finding(target, "import_diverged")
-        assert json.loads(target.ctl("status", "--json").stdout)["verdict"] == "risk"
+        assert target.report()["verdict"] == "risk"
         assert "the rows of public.notes differ" in target.refuses("import", "back", "--force")
         source.crash()
         await_finding(target, "import_stalled")

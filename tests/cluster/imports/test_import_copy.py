@@ -7,8 +7,7 @@ from pathlib import Path
 import psycopg2
 import pytest
 from herd import disk, system
-from herd.importing import Customer, Source, Target, connect
-from test_import import sides, start
+from herd.importing import Customer, Source, Target, connect, sides, start
 
 ODD = """
 CREATE TYPE mood AS ENUM ('low', 'high'); CREATE TYPE pair AS (mood mood, at point); CREATE EXTENSION btree_gist;

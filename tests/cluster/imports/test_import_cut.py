@@ -3,9 +3,8 @@ import contextlib
 import subprocess
 
 from herd import system
-from herd.importing import is_open
+from herd.importing import await_finding, is_open, sides, start
 from herd.node import PASSWORDS
-from test_import import await_finding, sides, start
 
 
 def psql_at(source):

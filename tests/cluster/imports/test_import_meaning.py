@@ -2,8 +2,7 @@
 import contextlib
 
 from herd import system
-from herd.importing import connect, is_open
-from test_import import sides, start
+from herd.importing import connect, is_open, sides, start
 
 BILL = """INSERT INTO bills (due, paid) VALUES ('03/04/2027', '2027-01-15 12:00')
     RETURNING to_char(due, 'YYYY-MM-DD'), extract(epoch FROM paid)::bigint, current_setting('transaction_isolation'), to_tsvector('running')::text"""

@@ -5,17 +5,11 @@ import signal
 import tarfile
 
 import pytest
-import requests
-from herd import system
+from herd import by_hand, system
 from herd.cluster import Herd
 from herd.stores import every_store
 
 LOGIN = ("nodes", "Sesame-of-the-API")
-
-
-def output(done):
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
 
 
 def as_user(name):
@@ -23,24 +17,22 @@ def as_user(name):
 
 
 def wait_for_event(herd, words):
-    system.wait_until(lambda: words in output(herd.ctl("events")), 30, lambda: f"{words} in\n{herd.ctl('events').stdout}")
+    system.wait_until(lambda: words in herd.do("events"), 30, lambda: f"{words} in\n{herd.ctl('events').stdout}")
 
 
 def wait_for_authors(herd, *authors):
     def last():
-        versions = json.loads(output(herd.ctl("config", "history", "--json")))["versions"][-len(authors):]
+        versions = json.loads(herd.do("config", "history", "--json"))["versions"][-len(authors):]
         return tuple(version["by"] for version in versions) == authors and versions
     return system.wait_until(last, 30, lambda: f"{authors} in\n{herd.ctl('config', 'history').stdout}")
 
 
 def parameters(herd):
-    return json.loads(output(herd.ctl("show-config", "--json")))["postgresql"]["parameters"]
+    return json.loads(herd.do("show-config", "--json"))["postgresql"]["parameters"]
 
 
 def send(node, method, path, body=None, auth=LOGIN):
-    with requests.Session() as session:
-        session.trust_env = False
-        return session.request(method, f"http://{node.host}:{node.rest_port}{path}", json=body, auth=auth, timeout=30)
+    return by_hand.send(node, method, path, auth, json=body)
 
 
 @pytest.fixture(scope="module")
@@ -54,7 +46,7 @@ def herd(build):
 
 def test_a_switchover_names_who_asked(herd):
     old = herd.wait_healthy()
-    output(herd.ctl("switchover", "--force", env=as_user("anna")))
+    herd.do("switchover", "--force", env=as_user("anna"))
     wait_for_event(herd, f"in place of {old.name}: switchover by anna")
     assert "switchover by anna" in herd.ctl("status", "--events", "20").stdout
 
@@ -83,16 +75,16 @@ def test_an_admin_edits_and_rolls_back_through_a_member_and_no_secret_shows(herd
         environment = as_user("bob") | {"PATRONI_CTL_USERNAME": LOGIN[0], "PATRONI_CTL_PASSWORD": password}
         return system.run([herd.programs / "matriarch", "-d", f"http://{node.host}:{node.rest_port}", *words], env=environment)
 
-    output(remotely("edit-config", "--force", "-p", "archive_command=true Sesame-1"))
+    system.stdout_of(remotely("edit-config", "--force", "-p", "archive_command=true Sesame-1"))
     assert send(node, "PATCH", "/config", {"postgresql": {"parameters": {"archive_command": "true Sesame-2"}}}).ok
     assert wait_for_authors(herd, "bob", "nodes@127.0.0.1")[-1]["changes"] == {"postgresql.parameters.archive_command": "*** -> ***"}
     assert send(node, "PUT", "/config?replaces=00000000", {"ttl": 9}).status_code == 409
     assert send(node, "POST", "/matriarch/history/unmasked", auth=None).status_code == 401
     assert remotely("config", "rollback", "--force", password="wrong").returncode == 1
-    shown = [output(remotely("config", *words)) for words in (["history"], ["diff"], ["explain"], ["rollback", "--force"])]
+    shown = [system.stdout_of(remotely("config", *words)) for words in (["history"], ["diff"], ["explain"], ["rollback", "--force"])]
     assert "Sesame" not in "".join(shown) + node.get("/matriarch/history/config")[1] + node.get("/matriarch/events")[1]
     assert parameters(herd)["archive_command"] == "true Sesame-1"
-    assert "needs a restart for shared_buffers" in output(remotely("edit-config", "--dry-run", "-p", "shared_buffers=77MB"))
+    assert "needs a restart for shared_buffers" in system.stdout_of(remotely("edit-config", "--dry-run", "-p", "shared_buffers=77MB"))
 
 
 def test_a_pause_at_the_dashboard_has_an_owner_and_outlasts_a_rollback(herd):
@@ -100,9 +92,9 @@ def test_a_pause_at_the_dashboard_has_an_owner_and_outlasts_a_rollback(herd):
     herd.configure(**{"postgresql.parameters.temp_buffers": "9MB"})
     assert send(node, "POST", "/matriarch/commands", {"command": "pause"}).ok
     wait_for_authors(herd, "nodes@127.0.0.1")
-    output(herd.ctl("config", "rollback", "--force"))
-    assert "temp_buffers" not in parameters(herd) and "by: nodes@127.0.0.1" in output(herd.ctl("show-config"))
-    output(herd.ctl("resume", "--wait"))
+    herd.do("config", "rollback", "--force")
+    assert "temp_buffers" not in parameters(herd) and "by: nodes@127.0.0.1" in herd.do("show-config")
+    herd.do("resume", "--wait")
 
 
 def test_events_and_a_report_while_everything_is_down(herd):
@@ -112,7 +104,7 @@ def test_events_and_a_report_while_everything_is_down(herd):
     for one in herd.nodes:
         one.kill_everything()
     file, quick = node.directory / "report.tar.gz", os.environ | {"MATRIARCHCTL_DCS_TIMEOUT": "0.5"}
-    output(herd.ctl("report", "-o", str(file), node=node, env=quick))
+    herd.do("report", "-o", str(file), node=node, env=quick)
     assert "File exists" in herd.ctl("report", "-o", str(file), node=node).stderr
     with tarfile.open(file) as archive:
         texts = {entry.name.split("/", 1)[1]: archive.extractfile(entry).read().decode() for entry in archive if entry.isfile()}
@@ -129,7 +121,7 @@ def test_history_and_rollback_on_every_store(build, kind):
     with kind(build) as herd:
         herd.start(120)
         for user, value in (("anna", "7MB"), ("bob", "9MB")):
-            output(herd.ctl("edit-config", "--force", "-p", f"work_mem={value}", env=as_user(user)))
+            herd.do("edit-config", "--force", "-p", f"work_mem={value}", env=as_user(user))
             wait_for_authors(herd, user)
         old = herd.wait_healthy()
         old.stop()
@@ -137,7 +129,7 @@ def test_history_and_rollback_on_every_store(build, kind):
         old.start()
         herd.wait_healthy(90)
         first, _ = wait_for_authors(herd, "anna", "bob")
-        output(herd.ctl("config", "rollback", str(first["version"]), "--force", env=as_user("carl")))
+        herd.do("config", "rollback", str(first["version"]), "--force", env=as_user("carl"))
         wait_for_authors(herd, "anna", "bob", "carl")
         assert parameters(herd)["work_mem"] == "7MB"
 

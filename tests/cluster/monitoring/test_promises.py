@@ -2,7 +2,6 @@
 import contextlib
 import json
 import shutil
-import subprocess
 import tempfile
 import time
 from pathlib import Path
@@ -10,7 +9,7 @@ from pathlib import Path
 import psycopg2.extras
 import pytest
 from herd import system
-from herd.by_hand import psql, tool
+from herd.by_hand import psql, receiving_wal, tool
 from herd.cluster import Herd
 from herd.etcd import EtcdHerd
 from herd.node import PASSWORDS
@@ -20,16 +19,12 @@ DYNAMIC = {"synchronous_mode": True, "loop_wait": 1, "ttl": 12, "retry_timeout":
 PERMANENT = "{type: logical, database: postgres, plugin: test_decoding}"
 
 
-def status(herd):
-    return json.loads(herd.ctl("status", "--json").stdout)
-
-
 def promise(herd, name):
-    return next(one for one in status(herd)["promises"] if one["name"] == name)
+    return next(one for one in herd.report()["promises"] if one["name"] == name)
 
 
 def finding(herd, code):
-    return next((cause for cause in status(herd)["because"] if cause["code"] == code), None)
+    return next((cause for cause in herd.report()["because"] if cause["code"] == code), None)
 
 
 def until(herd, condition, seconds=30):
@@ -37,14 +32,12 @@ def until(herd, condition, seconds=30):
 
 
 def until_ok(herd):
-    until(herd, lambda: status(herd)["verdict"] == "ok", 90)
+    until(herd, lambda: herd.report()["verdict"] == "ok", 90)
     return herd.wait_healthy()
 
 
 def run(herd, *words):
-    done = herd.ctl(*words, timeout=120)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
+    return herd.do(*words, timeout=120)
 
 
 def switch_over(herd, to=None):
@@ -78,7 +71,7 @@ def plain(build):
 def test_a_healthy_cluster_says_what_it_promises_and_what_is_left_out(protected):
     primary = until_ok(protected)
     states = {"writes": 0, "commits": 0, "failover": 0, "consumers": 3, "subscriptions": 3, "ways_in": 3, "restore": 3, "sites": 3}
-    assert {one["name"]: one["state"] for one in status(protected)["promises"]} == {name: "not asked for" if n else "kept" for name, n in states.items()}
+    assert {one["name"]: one["state"] for one in protected.report()["promises"]} == {name: "not asked for" if n else "kept" for name, n in states.items()}
     until(protected, lambda: {line.split('"')[-2]: int(line[-1]) for line in primary.get("/metrics")[1].splitlines() if line.startswith("matriarch_promise{")} == states)
     psql(primary, "CREATE ROLE loader", "ALTER ROLE loader IN DATABASE postgres SET synchronous_commit = 'OFF'")
     for command in (["status"], ["what-if", f"{primary.name}=down"]):
@@ -86,16 +79,9 @@ def test_a_healthy_cluster_says_what_it_promises_and_what_is_left_out(protected)
     psql(primary, "DROP ROLE loader")
 
 
-@contextlib.contextmanager
 def stranger(herd, name):
     primary = herd.leader()
-    directory = system.owned_directory(Path(tempfile.mkdtemp(dir=herd.work)))
-    source = f"host={primary.host} port={primary.postgres_port} user=replication password={PASSWORDS['replication']} application_name={name}"
-    with subprocess.Popen([*system.unprivileged(), system.POSTGRES_BIN / "pg_receivewal", "--synchronous", "-n", "-D", directory, "-d", source], cwd="/") as process:
-        try:
-            yield
-        finally:
-            process.kill()
+    return receiving_wal(f"host={primary.host} port={primary.postgres_port} user=replication password={PASSWORDS['replication']} application_name={name}", herd.work)
 
 
 def test_a_stranger_confirms_nothing_also_while_the_member_is_away(protected):
@@ -103,7 +89,7 @@ def test_a_stranger_confirms_nothing_also_while_the_member_is_away(protected):
     senders = "SELECT application_name, sync_state FROM pg_stat_replication WHERE application_name LIKE 'not a member%'"
     with stranger(protected, member.name):
         until(protected, lambda: f"not counted: not a member: {member.name}" in protected.ctl("status").stdout)
-        assert status(protected)["verdict"] == "ok" and promise(protected, "commits")["state"] == "kept"
+        assert protected.report()["verdict"] == "ok" and promise(protected, "commits")["state"] == "kept"
         member.stop()
         until(protected, lambda: member.name not in [one["name"] for one in primary.members()])
         time.sleep(2)  # two of the primary's loops
@@ -230,7 +216,7 @@ def test_a_dropped_slot_outlasts_a_switchover_and_a_restart_until_it_is_cleared(
     until(plain, lambda: finding(plain, "slot_dropped"))
     assert "no longer has the slot feed" in run(plain, "events")
     switch_over(plain)
-    assert status(plain)["changed"].startswith("a planned change")
+    assert plain.report()["changed"].startswith("a planned change")
     primary.stop()
     primary.start()
     plain.wait_healthy()
@@ -315,5 +301,5 @@ def test_a_forced_failover_says_what_it_has_lost(build):
         behind.start()
         until(herd, lambda: "has not received are lost" in herd.ctl("failover", "--candidate", behind.name, "--dry-run").stderr, 60)
         until(herd, lambda: herd.ctl("failover", "--candidate", behind.name, "--force").returncode == 0, 60)
-        until(herd, lambda: "a forced failover" in (status(herd)["changed"] or ""))
-        assert "lost at least 3." in status(herd)["changed"] and "without at least 3" in run(herd, "events")
+        until(herd, lambda: "a forced failover" in (herd.report()["changed"] or ""))
+        assert "lost at least 3." in herd.report()["changed"] and "without at least 3" in run(herd, "events")

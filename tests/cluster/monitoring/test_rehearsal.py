@@ -42,7 +42,7 @@ def begins_and_ends_well(herd):
 
 def status(herd):
     """With the leader's file, because a test breaks that of the standby."""
-    return json.loads(herd.ctl("status", "--json", node=herd.leader()).stdout)
+    return herd.report(node=herd.leader())
 
 
 def named(herd, *codes, within_s=20):

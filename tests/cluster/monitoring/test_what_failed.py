@@ -84,8 +84,7 @@ def test_no_switchover_to_a_standby_that_lacks_a_logical_slot(build):
         assert herd.leader() is leader
         assert herd.ctl("resume", herd.scope, "--wait").returncode == 0
         system.wait_until(lambda: herd.ctl("status").returncode == 0, 60, lambda: f"the slot is copied{herd.diagnosis}")
-        done = herd.ctl("switchover", herd.scope, "--candidate", standby.name, "--force")
-        assert done.returncode == 0, done.stdout + done.stderr
+        herd.do("switchover", herd.scope, "--candidate", standby.name, "--force")
 
 
 def test_a_switchover_to_a_standby_that_is_far_behind_says_so(build):
@@ -101,8 +100,7 @@ def test_a_switchover_to_a_standby_that_is_far_behind_says_so(build):
         assert done.returncode == 1 and f"Switchover failed: Member {standby.name} exceeds maximum replication lag" in done.stdout
         system.send(receiver, signal.SIGCONT)
         assert herd.wait_healthy() is leader
-        done = herd.ctl("switchover", herd.scope, "--candidate", standby.name, "--force")
-        assert done.returncode == 0, done.stdout + done.stderr
+        herd.do("switchover", herd.scope, "--candidate", standby.name, "--force")
 
 
 def test_a_copied_file_does_not_wait_for_its_place_in_the_embedded_store(build):

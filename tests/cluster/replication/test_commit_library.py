@@ -1,76 +1,26 @@
 """preload/matriarch_commits in a server of its own, whose synchronous standby never comes."""
 import contextlib
 import select
-import shutil
 import subprocess
-import tempfile
 import time
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import psycopg2
 import psycopg2.extras
 import pytest
 from herd import system
+from herd.by_hand import receiving_wal
+from herd.lone_server import LoneServer
+from herd.sql import execute
 
 pytestmark = pytest.mark.smoke
 MOMENT_S = 0.4  # in which what is wrongly let through would arrive
-ACTIVITY = "SELECT backend_type, wait_event, query FROM pg_stat_activity"
-
-
-class Server:
-    def __init__(self, build):
-        self.directory = system.owned_directory(Path(tempfile.mkdtemp(prefix="library-", dir="/tmp")))
-        self.run("initdb", "-N", "-A", "trust", "-U", "postgres")
-        major = (self.directory / "data/PG_VERSION").read_text().strip()
-        library = shutil.copy(build / f"matriarch_commits-{major}.so", self.directory)
-        with open(self.directory / "data/postgresql.conf", "a") as file:
-            file.write(f"listen_addresses = ''\nunix_socket_directories = '{self.directory}'\nshared_preload_libraries = '{library}'\n"
-                       "wal_level = logical\nmax_prepared_transactions = 2\nautovacuum = off\n")
-        self.run("pg_ctl", "start", "-l", "log")
-        self.pool = ThreadPoolExecutor()
-
-    def run(self, program, *words):
-        subprocess.run([*system.unprivileged(), system.POSTGRES_BIN / program, "-D", "data", *words], cwd=self.directory, check=True,
-                       stdout=subprocess.DEVNULL, timeout=60)
-
-    def connect(self, **more):
-        connection = psycopg2.connect(host=str(self.directory), user="postgres", **more)
-        if "connection_factory" not in more:
-            connection.autocommit = True
-        return connection
-
-    def ask(self, sql):
-        """Its commit waits for nobody."""
-        connection = self.connect(options="-c synchronous_commit=local")
-        try:
-            return execute(connection, sql)
-        finally:
-            connection.close()
-
-    def name_standby(self, name):
-        self.ask(f"ALTER SYSTEM SET synchronous_standby_names = '{name}'")
-        self.ask("SELECT pg_reload_conf()")
-        system.wait_until(lambda: self.ask("SHOW synchronous_standby_names") == [(name,)], 10, "the names are read")
-        self.ask("CHECKPOINT")  # the checkpointer tells the others
-
-    def waiting(self):
-        return system.wait_until(lambda: self.ask("SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'"), 10,
-                                 lambda: f"somebody waits: {self.ask(ACTIVITY)}")[0][0]
-
-
-def execute(connection, sql):
-    with connection.cursor() as cursor:
-        cursor.execute(sql)
-        return cursor.fetchall() if cursor.description else None
 
 
 @pytest.fixture(scope="module")
 def running(build):
-    server = Server(build)
-    yield server
-    server.run("pg_ctl", "stop", "-m", "immediate")
-    shutil.rmtree(server.directory)
+    with LoneServer(build) as server:
+        yield server
 
 
 @pytest.fixture
@@ -294,16 +244,14 @@ def test_polling_waits_before_it_consumes(server, function, replication):
 @pytest.fixture
 def publisher(build, server):
     """The server subscribes to its table t, with PostgreSQL's defaults."""
-    other = Server(build)
-    other.ask("CREATE TABLE t (id int); CREATE PUBLICATION p FOR TABLE t; INSERT INTO t VALUES (0)")
-    server.name_standby("")
-    server.ask(f"CREATE SUBSCRIPTION s CONNECTION 'host={other.directory} user=postgres' PUBLICATION p")
-    system.wait_until(lambda: server.ask("SELECT srsubstate FROM pg_subscription_rel") == [("r",)], 20, "the table is copied")
-    yield other
-    server.name_standby("")
-    server.ask("DROP SUBSCRIPTION s")
-    other.run("pg_ctl", "stop", "-m", "immediate")
-    shutil.rmtree(other.directory)
+    with LoneServer(build) as other:
+        other.ask("CREATE TABLE t (id int); CREATE PUBLICATION p FOR TABLE t; INSERT INTO t VALUES (0)")
+        server.name_standby("")
+        server.ask(f"CREATE SUBSCRIPTION s CONNECTION 'host={other.directory} user=postgres' PUBLICATION p")
+        system.wait_until(lambda: server.ask("SELECT srsubstate FROM pg_subscription_rel") == [("r",)], 20, "the table is copied")
+        yield other
+        server.name_standby("")
+        server.ask("DROP SUBSCRIPTION s")
 
 
 def test_a_subscription_confirms_only_what_the_standby_has(server, publisher):
@@ -342,16 +290,9 @@ def list_members(server, names):
     system.wait_until(lambda: server.ask("SHOW matriarch.members") == [(names,)], 10, "the members are read")
 
 
-@contextlib.contextmanager
 def receiver(server, options=""):
     """It bears the name of the synchronous standby, and confirms at once."""
-    directory = system.owned_directory(Path(tempfile.mkdtemp(dir=server.directory)))
-    source = f"host={server.directory} user=postgres application_name=Absent options='{options}'"
-    with subprocess.Popen([*system.unprivileged(), system.POSTGRES_BIN / "pg_receivewal", "--synchronous", "-n", "-D", directory, "-d", source], cwd="/") as process:
-        try:
-            yield
-        finally:
-            process.kill()
+    return receiving_wal(f"host={server.directory} user=postgres application_name=Absent options='{options}'", server.directory)
 
 
 def streams_as(server, *senders):

@@ -20,8 +20,7 @@ def with_a_stopped_standby(herd):
 
 def copy_anew(herd, leader, standby):
     (standby.data / "base/of_the_old_copy").touch()
-    done = herd.ctl("reinit", herd.scope, standby.name, "--force", "--wait", timeout=90)
-    assert done.returncode == 0, done.stdout + done.stderr + standby.tail()
+    herd.do("reinit", herd.scope, standby.name, "--force", "--wait", timeout=90)
     leader.query("INSERT INTO kept VALUES (0) RETURNING i")
     system.wait_until(lambda: standby.rows_so_far("SELECT count(*) FROM kept") == [(1001,)], 60, standby.tail)
     assert not (standby.data / "base/of_the_old_copy").exists()

@@ -12,8 +12,9 @@ import pytest
 from herd import system
 from herd.by_hand import psql
 from herd.day_two import DayTwo
+from herd.marks import needs_root
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root for mounts")
+pytestmark = needs_root
 SEED = int(os.environ.get("MATRIARCH_SEED", random.randrange(10**6)))
 NAMES = ["dump.sql", "lost and found", ".hidden", "PG_15_copy", "PG_11_201809051", "clone", "ünï", "a=b", "pg_notes",
          "000000010000000000000001.gz", "before-restore-1", "data.clone", "base.old", "it's"]

@@ -25,8 +25,7 @@ def test_without_pg_control_it_can_be_copied_anew(herd):
     os.kill(postmaster, signal.SIGKILL)
     system.wait_until(lambda: "pg_controldata" in standby.log.read_text(), 20, "the agent misses the file")
     time.sleep(2)
-    done = herd.ctl("reinit", herd.scope, standby.name, "--force")
-    assert done.returncode == 0, done.stdout + done.stderr
+    herd.do("reinit", herd.scope, standby.name, "--force")
     herd.wait_healthy()
     assert standby.log.read_text().count("WARNING: pg_controldata") == 1
 

@@ -1,5 +1,4 @@
 """matriarch.protect_commits: the agent adds its library at each start, and nothing about it keeps a server from starting."""
-import json
 import re
 import shutil
 import subprocess
@@ -23,12 +22,8 @@ def herd(build):
         yield herd
 
 
-def status(herd):
-    return json.loads(herd.ctl("status", "--json").stdout)
-
-
 def causes(herd):
-    return {cause["code"]: cause["text"] for cause in status(herd)["because"]}
+    return {cause["code"]: cause["text"] for cause in herd.report()["because"]}
 
 
 def is_protected(node):
@@ -36,8 +31,7 @@ def is_protected(node):
 
 
 def restart(herd, node):
-    done = herd.ctl("restart", herd.scope, node.name, "--force")
-    assert done.returncode == 0, done.stdout + done.stderr
+    herd.do("restart", herd.scope, node.name, "--force")
     herd.wait_healthy()
 
 
@@ -54,8 +48,7 @@ def test_a_restart_turns_it_on_and_leaves_no_trace(herd):
     assert "needs a restart for matriarch.protect_commits" in told
     system.wait_until(lambda: all(node.status().get("pending_restart") for node in herd.nodes), 20, "the restart is pending")
     assert "commits_unprotected" not in causes(herd)
-    done = herd.ctl("rolling-restart", "--force", timeout=120)
-    assert done.returncode == 0, done.stdout + done.stderr
+    herd.do("rolling-restart", "--force", timeout=120)
     assert herd.ctl("reload", herd.scope, "--force").returncode == 0
     for node in herd.nodes:
         assert is_protected(node)
@@ -141,8 +134,8 @@ def test_status_tells_what_consumers_are_promised_and_names_one_that_is_ahead(he
     herd.configure(**{"slots.changes": "{type: logical, database: postgres, plugin: test_decoding}"})
     system.wait_until(lambda: all('"name":"changes"' in node.get("/matriarch/status")[1].replace(" ", "") for node in herd.nodes), 90, "all have the slot")
     herd.wait_healthy()
-    system.wait_until(lambda: (status(herd)["consumer_guarantee"] or "").startswith("get only what"), 20, lambda: status(herd))
-    assert [(one["slot"], one["member"]) for one in status(herd)["consumers"]] == [("changes", old.name)]
+    system.wait_until(lambda: (herd.report()["consumer_guarantee"] or "").startswith("get only what"), 20, lambda: herd.report())
+    assert [(one["slot"], one["member"]) for one in herd.report()["consumers"]] == [("changes", old.name)]
     assert 'matriarch_consumer_lag_bytes{scope="protected"' in old.get("/metrics")[1]
 
     assert herd.ctl("switchover", "--force").returncode == 0

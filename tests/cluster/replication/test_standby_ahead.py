@@ -52,8 +52,7 @@ def test_it_confirms_no_commit_until_it_has_the_new_timeline(build):
         assert "forked off current database system timeline" in ahead.log.read_text()
         assert f"Assigning synchronous_standby_names to {ahead.name}" not in leader.log.read_text()
 
-        done = herd.ctl("reinit", herd.scope, ahead.name, "--force", timeout=90)
-        assert done.returncode == 0, done.stdout + done.stderr
+        herd.do("reinit", herd.scope, ahead.name, "--force", timeout=90)
         assert commit.result(60) == [(1,)]
         system.wait_until(lambda: ahead.can_only_be_read() and ahead.query("SELECT id FROM promised") == [(1,)], 30, "the standby has the commit")
 
@@ -78,8 +77,7 @@ def test_the_former_primary_confirms_nothing_with_the_wal_that_only_it_has(build
         system.wait_until(lambda: commit.done() or former.log.read_text().count("forked off current database system timeline") >= 3, 60, "it has tried")
         assert not commit.done(), f"confirmed, and on no synchronous standby\n{leader.tail()}"
 
-        done = herd.ctl("reinit", herd.scope, former.name, "--force", timeout=90)
-        assert done.returncode == 0, done.stdout + done.stderr
+        herd.do("reinit", herd.scope, former.name, "--force", timeout=90)
         assert commit.result(60) == [(1,)]
         system.wait_until(lambda: former.can_only_be_read() and former.query("SELECT id FROM promised") == [(1,)], 30, "the standby has the commit")
 
@@ -98,6 +96,5 @@ def test_one_without_data_checksums_is_not_rewound_from_one_with(build):
         assert "matriarch reinit" in herd.ctl("why", ahead.name).stdout
         system.wait_until(lambda: f"reinit {herd.scope} {ahead.name}" in herd.ctl("status").stdout, 40, "status names the way out")
         assert re.search(r"checksum version: +0", system.run([system.POSTGRES_BIN / "pg_controldata", ahead.data]).stdout), "its data is as it was"
-        done = herd.ctl("reinit", herd.scope, ahead.name, "--force", timeout=90)
-        assert done.returncode == 0, done.stdout + done.stderr
+        herd.do("reinit", herd.scope, ahead.name, "--force", timeout=90)
         system.wait_until(lambda: ahead.is_streaming() and ahead.query("SELECT count(*) FROM promised") == [(0,)], 60, "its new copy can be read")

@@ -33,8 +33,7 @@ def test_who_was_outside_leads_only_by_a_failover(build, mode):
         outside.start()
         system.wait_until(lambda: rule in outside.log.read_text(), 30, lambda: f"so does its next agent{herd.diagnosis}")
         assert f"failover {herd.scope} --candidate {outside.name}" in herd.ctl("status", herd.scope).stdout
-        done = herd.ctl("failover", herd.scope, "--candidate", outside.name, "--force")
-        assert done.returncode == 0, done.stdout + done.stderr
+        herd.do("failover", herd.scope, "--candidate", outside.name, "--force")
         assert herd.wait_leader() is outside
 
 

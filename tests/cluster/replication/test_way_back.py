@@ -10,13 +10,6 @@ from herd import system
 from herd.pair import pair
 
 
-def execute(node, *statements):
-    connection = node.connect()
-    for statement in statements:
-        connection.cursor().execute(statement)
-    connection.close()
-
-
 def leave(node, file, content):
     file.write_text(content)
     shutil.chown(file, node.directory.owner())
@@ -47,7 +40,7 @@ def test_damaged_lock_files_are_removed(build):
         assert node.log.read_text().count("removed the lock file") == 6
 
         elsewhere = system.owned_directory(herd.work / "a b")
-        execute(node, f"ALTER SYSTEM SET unix_socket_directories = '{node.directory}', '{elsewhere}'")
+        node.query(f"ALTER SYSTEM SET unix_socket_directories = '{node.directory}', '{elsewhere}'")
         node.kill_everything()
         leave(node, socket_lock(node, elsewhere), "")
         node.start()
@@ -96,7 +89,7 @@ def test_a_rewind_that_stalls_before_it_changed_anything_is_repeated(build):
         herd.start(90)
         old = herd.leader()
         system.send(old.find("walsender"), signal.SIGSTOP)
-        execute(old, "CREATE TABLE lost ()")
+        old.query("CREATE TABLE lost ()")
         old.kill_everything()
         herd.wait_leader(60, other_than=old)
         with socket.create_server(("127.0.0.1", 0)) as silent:
@@ -119,7 +112,7 @@ def test_a_copy_that_stalls_is_made_again_with_its_tablespace(build, sender):
         first.start()
         herd.wait_leader(90)
         there, here = (system.owned_directory(node.directory / "space") for node in herd.nodes)
-        execute(first, f"CREATE TABLESPACE space LOCATION '{there}'", "CREATE TABLE t TABLESPACE space AS SELECT generate_series(1, 500000)")
+        first.query(f"CREATE TABLESPACE space LOCATION '{there}'", "CREATE TABLE t TABLESPACE space AS SELECT generate_series(1, 500000)")
         second.extra = {"postgresql": {"basebackup": {"max-rate": "5M", "tablespace-mapping": f"{there}={here}"}}}
         second.start()
         system.wait_until(lambda: list(here.iterdir()), 30, second.tail)
@@ -140,7 +133,7 @@ def test_a_slow_copy_is_waited_for(build, options):
         first, second = herd.nodes
         first.start()
         herd.wait_leader(90)
-        execute(first, "CHECKPOINT", "CREATE TABLE t (i int)", "INSERT INTO t SELECT generate_series(1, 170000)")  # ten pages a second are spread
+        first.query("CHECKPOINT", "CREATE TABLE t (i int)", "INSERT INTO t SELECT generate_series(1, 170000)")  # ten pages a second are spread
         second.extra = {"postgresql": {"basebackup": options}}
         began = time.monotonic()
         second.start()

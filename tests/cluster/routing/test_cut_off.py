@@ -5,8 +5,8 @@ import psycopg2
 import pytest
 from herd import system
 from herd.cluster import Herd
-from test_routing import needs_root
-from test_virtual_ip import RIGHTS, VirtualIp
+from herd.marks import needs_root
+from herd.routers import RIGHTS, VirtualIp
 
 pytestmark = [needs_root, pytest.mark.long]
 DYNAMIC = {"synchronous_mode": True, "ttl": 20, "loop_wait": 1, "retry_timeout": 3, "postgresql": {"use_pg_rewind": True},

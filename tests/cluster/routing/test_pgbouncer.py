@@ -28,8 +28,7 @@ def way(build):
 
 def switch_over(herd):
     before = herd.wait_healthy(60)
-    done = herd.ctl("switchover", "--force")
-    assert done.returncode == 0, done.stdout + done.stderr
+    herd.do("switchover", "--force")
     herd.wait_leader(other_than=before)
 
 

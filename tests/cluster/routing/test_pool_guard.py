@@ -6,7 +6,8 @@ import subprocess
 import psycopg2
 import pytest
 from herd import system
-from replication.test_commit_library import execute, running  # noqa: F401
+from herd.lone_server import LoneServer
+from herd.sql import execute
 
 pytestmark = pytest.mark.smoke
 PREPARATION = """CREATE ROLE tenant; CREATE TABLE rows (n int);
@@ -15,9 +16,10 @@ CREATE FUNCTION briefly() RETURNS int SET work_mem = '9MB' LANGUAGE plpgsql AS '
 
 
 @pytest.fixture(scope="module")
-def server(running):  # noqa: F811
-    running.ask(PREPARATION)
-    return running
+def server(build):
+    with LoneServer(build) as running:
+        running.ask(PREPARATION)
+        yield running
 
 
 @pytest.fixture

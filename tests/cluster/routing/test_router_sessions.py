@@ -11,6 +11,7 @@ import psycopg2.extras
 import pytest
 from herd.authority import Authority
 from herd.cluster import Herd
+from herd.marks import needs_root
 from herd.node import PASSWORDS
 from herd.routers import Haproxy, Pgbouncer, Pgpool
 
@@ -83,7 +84,7 @@ def test_a_server_that_pauses_gets_every_row(herd):
 
 
 @pytest.mark.long
-@pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
+@needs_root
 def test_a_statement_for_a_lost_primary_gives_up_its_place_in_the_pool(build):
     with Herd(build, scope="lost", dynamic={"ttl": 6}, networked=True) as cluster:
         cluster.start(120)

@@ -11,14 +11,13 @@ import pytest
 import yaml
 from herd import system
 from herd.cluster import Herd
+from herd.marks import needs_root
 from herd.pgbench import Pgbench
-from herd.routers import Client, Haproxy, Pgbouncer, Pgpool, VipManager, writes_to_an_old_primary
+from herd.routers import Client, Haproxy, Pgbouncer, Pgpool, VipManager, cut, first_after, kill, writes_to_an_old_primary
 from herd.writer import Writer, lost_writes, prepare
 
 MEMBERS = {"scope": "shop", "members": [{"name": name, "host": f"10.0.0.{i}", "port": 5432, "api_url": f"http://10.0.0.{i}:8008/patroni"}
                                         for i, name in enumerate(("db1", "db2", "db3"), 1)]}
-
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
 
 
 @pytest.fixture(scope="module")
@@ -32,29 +31,11 @@ def herd(build):
         yield cluster
 
 
-# ---- faults: each returns the moment it began, and a function that makes it good ----
-
 def switch_over(herd, leader, way):
+    """Like the faults of herd.routers."""
     at = time.monotonic()
-    done = herd.ctl("switchover", "--force", node=leader)
-    assert done.returncode == 0, done.stdout + done.stderr
+    herd.do("switchover", "--force", node=leader)
     return at, lambda: None
-
-
-def kill(herd, leader, way):
-    at = leader.kill_everything()
-    way.lose_host(leader)
-
-    def start_again():
-        leader.start()
-        way.regain_host(leader)
-    return at, start_again
-
-
-def cut(herd, leader, way):
-    at = time.monotonic()
-    leader.place.cut()
-    return at, leader.place.mend
 
 
 class Direct:
@@ -72,10 +53,6 @@ class Direct:
     def __exit__(self, *_):
         for writer in self.writers:
             writer.stop()
-
-
-def first_after(writers, timeline):
-    return min((ack.acknowledged for writer in writers for ack in writer.acks if ack.timeline > timeline), default=None)
 
 
 ROUTERS = {"haproxy": Haproxy, "pgbouncer": Pgbouncer, "pgpool": Pgpool, "vip-manager": VipManager}
@@ -154,8 +131,7 @@ def test_primary_says_yes_when_it_accepts_writes_and_not_before(rarely_looking):
     asking = threading.Thread(target=ask, daemon=True)
     with Writer([candidate], first_id=time.monotonic_ns(), again_after_s=0.002) as writer:
         asking.start()
-        done = herd.ctl("switchover", "--candidate", candidate.name, "--force", node=leader)
-        assert done.returncode == 0, done.stdout + done.stderr
+        herd.do("switchover", "--candidate", candidate.name, "--force", node=leader)
         writer.wait_for_acks(50, 30)
         system.wait_until(lambda: answers, 10, "/primary says 200")
         stopping.set()

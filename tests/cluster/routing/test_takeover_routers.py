@@ -6,10 +6,9 @@ import pytest
 from herd import system
 from herd.cluster import Herd
 from herd.hosts import DYNAMIC, takeover_settings
-from herd.routers import Client, Haproxy, Pgbouncer
+from herd.marks import needs_root
+from herd.routers import RIGHTS, Client, Haproxy, Pgbouncer, VirtualIp, cut, first_after, kill
 from herd.writer import lost_writes, prepare
-from test_routing import cut, first_after, kill, needs_root
-from test_virtual_ip import RIGHTS, VirtualIp
 
 pytestmark = [needs_root, pytest.mark.long]
 

@@ -1,5 +1,4 @@
 """`matriarch.vip`: the address follows the lease, whatever becomes of the programs."""
-import os
 import re
 import signal
 import socket
@@ -12,31 +11,14 @@ from pathlib import Path
 import pytest
 from herd import system
 from herd.cluster import Herd
+from herd.marks import needs_root
 from herd.network import ip
-from herd.routers import Client, Router, writes_to_an_old_primary
+from herd.routers import RIGHTS, Client, VirtualIp, writes_to_an_old_primary
 from herd.writer import lost_writes, prepare
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
+pytestmark = needs_root
 
-RIGHTS = ("net_admin", "net_raw")
 CAP_NET_ADMIN, CAP_NET_RAW = 12, 13
-
-
-class VirtualIp(Router):
-    program = "vip"
-
-    def __init__(self, herd, host, width):
-        super().__init__(herd)
-        self.host, self.port = host, herd.nodes[0].postgres_port
-        for node in herd.nodes:
-            node.postgres_port = self.port
-            node.extra = {"postgresql": {"listen": f"*:{self.port}"}, "matriarch": {"vip": {"address": f"{host}/{width}", "interface": "eth0"}}}
-
-    def holders(self):
-        return [node for node in self.herd.nodes if f" {self.host}/" in system.run(["ip", "-n", node.place.name, "-o", "address"]).stdout]
-
-    def wait_for_holder(self, node):
-        system.wait_until(lambda: self.holders() == [node], 10, lambda: f"{node.name} alone has the address{self.herd.diagnosis}")
 
 
 class Removal(threading.Thread):

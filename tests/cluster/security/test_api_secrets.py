@@ -4,8 +4,8 @@ import os
 import re
 
 import pytest
-import requests
 from herd import system
+from herd.by_hand import send
 from herd.cluster import Herd
 from herd.node import PASSWORDS
 from herd.system import PROJECT
@@ -35,12 +35,6 @@ def herd(build):
             node.settings = lambda tree=tree: tree
         herd.start(90)
         yield herd
-
-
-def send(node, method, path, auth=None, **options):
-    with requests.Session() as session:
-        session.trust_env = False
-        return session.request(method, node.url(path), auth=auth, timeout=30, **options)
 
 
 def stored(herd):

@@ -1,5 +1,4 @@
 """The CHANGE-ME of the samples, where a secret belongs."""
-import json
 
 import pytest
 from herd import system
@@ -28,5 +27,5 @@ def test_a_cluster_that_has_one_serves_at_risk(build):
         cluster.wait_healthy()
 
         def causes():
-            return {cause["code"]: cause["severity"] for cause in json.loads(cluster.ctl("status", "--json").stdout)["because"]}
+            return {cause["code"]: cause["severity"] for cause in cluster.report()["because"]}
         system.wait_until(lambda: causes().get("placeholder_secret") == "risk", 30, causes)

@@ -1,5 +1,4 @@
 """`rotate-secrets` where the files are the site's own, and the store has a secret. tests/site has a cluster of `create`."""
-import json
 from contextlib import contextmanager
 
 import pytest
@@ -36,16 +35,6 @@ def herd(build):
         yield herd
 
 
-def run(herd, *words, code=0):
-    done = herd.ctl(*words, timeout=180)
-    assert done.returncode == code, done.stdout + done.stderr
-    return done.stdout + done.stderr
-
-
-def causes(herd):
-    return {cause["code"] for cause in json.loads(herd.ctl("status", "--json").stdout)["because"]}
-
-
 def edit(node, change):
     settings = file_of(node)
     change(settings)
@@ -60,22 +49,22 @@ def test_members_with_different_passwords_are_named(herd):
     other = herd.nodes[1]
     edit(other, lambda settings: settings["restapi"].update(authentication=LOGIN | {"password": "another"}))
     assert reload(other, LOGIN["password"]) == 202
-    system.wait_until(lambda: "api_logins_differ" in causes(herd), 30, "status names the difference")
-    assert "reload the service on each host" in run(herd, "reload", "--force", code=1)
+    system.wait_until(lambda: "api_logins_differ" in herd.causes(), 30, "status names the difference")
+    assert "reload the service on each host" in herd.says("reload", "--force", code=1)
     before = [node.file.read_text() for node in herd.nodes]
-    assert other.name in run(herd, "rotate-secrets", "--force", code=1)
+    assert other.name in herd.says("rotate-secrets", "--force", code=1)
     assert [node.file.read_text() for node in herd.nodes] == before
     edit(other, lambda settings: settings["restapi"].update(authentication=dict(LOGIN)))
     assert reload(other, "another") == 202
-    system.wait_until(lambda: "api_logins_differ" not in causes(herd), 30, "the logins are alike")
+    system.wait_until(lambda: "api_logins_differ" not in herd.causes(), 30, "the logins are alike")
 
 
 def test_a_file_that_cannot_be_written_changes_nothing(herd):
     before = [node.file.read_text() for node in herd.nodes]
     herd.nodes[2].file.write_text("# managed by hand\n" + before[2])
-    assert "another program manages it" in run(herd, "rotate-secrets", "--force", code=1)
+    assert "another program manages it" in herd.says("rotate-secrets", "--force", code=1)
     herd.nodes[2].file.write_text(before[2])
-    assert "give the store a second secret" in run(herd, "rotate-secrets", "--dry-run")
+    assert "give the store a second secret" in herd.says("rotate-secrets", "--dry-run")
     assert [node.file.read_text() for node in herd.nodes] == before
 
 
@@ -92,7 +81,7 @@ def test_the_old_secret_and_password_are_refused_afterwards(herd):
     assert reload(leader, LOGIN["password"]) == 202
     with Writer(herd.nodes) as writer:
         writer.wait_for_acks(10)
-        said = run(herd, "rotate-secrets", "--force")
+        said = herd.says("rotate-secrets", "--force")
         writer.wait_for_acks(10)
     assert "--finish" not in said and herd.wait_healthy() is leader and not lost_writes([writer], leader)
     new = file_of(leader)
@@ -108,7 +97,7 @@ def test_the_old_secret_and_password_are_refused_afterwards(herd):
     outsider.start()
     try:
         system.wait_until(lambda: all("which calls itself n9" in node.log.read_text() for node in herd.nodes), 30, "each member refuses the old secret")
-        assert "n9" not in run(herd, "store", "status")
+        assert "n9" not in herd.says("store", "status")
     finally:
         outsider.destroy()
     standby = herd.replicas()[0]
@@ -120,17 +109,17 @@ def test_the_old_secret_and_password_are_refused_afterwards(herd):
 def test_the_old_secret_stays_until_the_witness_has_the_new_one(build):
     with running(WitnessedHerd, build) as herd:
         witness = herd.witness
-        assert f"the store of {witness.name}" in run(herd, "rotate-secrets", "--force")
-        system.wait_until(lambda: "renewal_unfinished" in causes(herd), 30, "status asks for the finish")
-        assert f"the store of {witness.name}" in run(herd, "rotate-secrets", "--finish", "--force", code=1)
+        assert f"the store of {witness.name}" in herd.says("rotate-secrets", "--force")
+        system.wait_until(lambda: "renewal_unfinished" in herd.causes(), 30, "status asks for the finish")
+        assert f"the store of {witness.name}" in herd.says("rotate-secrets", "--finish", "--force", code=1)
         new = file_of(herd.nodes[0])["embedded"]["second_secret"]
         witness.stop()
         witness.extra = {"embedded": {"secret": new}}
         witness.start()
         system.wait_until(lambda: herd.ctl("rotate-secrets", "--finish", "--dry-run").returncode == 0, 30, "the witness has the new secret")
-        run(herd, "rotate-secrets", "--finish", "--force")
+        herd.says("rotate-secrets", "--finish", "--force")
         assert [file_of(node)["embedded"]["secret"] for node in herd.nodes] == [new, new]
-        system.wait_until(lambda: "renewal_unfinished" not in causes(herd), 30, "status is content")
+        system.wait_until(lambda: "renewal_unfinished" not in herd.causes(), 30, "status is content")
         lost = herd.wait_healthy()
         lost.kill_everything()
         herd.wait_leader(60, other_than=lost)  # by the witness's vote

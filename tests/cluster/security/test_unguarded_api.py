@@ -3,15 +3,15 @@
 The tests call from an address that is no member's.
 """
 import json
-import os
 
 import pytest
-import requests
 from herd import system
+from herd.by_hand import send
 from herd.hosts import STORES
+from herd.marks import needs_root
 from herd.reloading import change
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
+pytestmark = needs_root
 TTL_S = 20
 LOGIN = {"username": "operator", "password": "the first one"}
 
@@ -33,12 +33,6 @@ def herd(build):
         yield herd
 
 
-def from_outside(node, method, path, body=None, auth=None):
-    with requests.Session() as session:
-        session.trust_env = False
-        return session.request(method, node.url(path), json=body, auth=auth, timeout=30)
-
-
 def from_member(member, node, method, path, body=None):
     """(status, body), without a login."""
     words = ["curl", "-s", "--noproxy", "*", "-m", "30", "-w", "\n%{http_code}", "-X", method, "-d", json.dumps(body or {}), node.url(path)]
@@ -52,9 +46,9 @@ def test_another_host_changes_nothing(herd):
     for method, path, body in (("PATCH", "/config", {"postgresql": {"pg_hba": ["host all all all trust"]}}), ("POST", "/restart", {}),
                                ("POST", "/failsafe", {"name": "x", "conn_url": "postgres://x/", "api_url": "http://x/"}),
                                ("POST", "/matriarch/api-login", LOGIN)):
-        refusal = from_outside(node, method, path, body)
+        refusal = send(node, method, path, json=body)
         assert refusal.status_code == 403 and "matriarch.insecure_api: true" in refusal.text, path
-    assert herd.key("config") == before and from_outside(node, "GET", "/replica").status_code == 200
+    assert herd.key("config") == before and send(node, "GET", "/replica").status_code == 200
     assert from_member(patroni, node, "POST", "/reload")[0] == 202
 
 
@@ -64,8 +58,8 @@ def test_a_member_takes_a_login_only_while_that_is_optional(herd):
     assert herd.ctl("edit-config", "--force", "-s", "matriarch.api_login_optional=true", node=node).returncode == 0
     system.wait_until(lambda: from_member(patroni, node, "POST", "/matriarch/api-login", LOGIN)[0] == 200, 20, "it takes the login")
     assert LOGIN["password"] in node.file.read_text()
-    system.wait_until(lambda: from_outside(node, "POST", "/reload", auth=tuple(LOGIN.values())).status_code == 202, 20, "the login works")
-    assert from_outside(node, "POST", "/reload").status_code == 401
+    system.wait_until(lambda: send(node, "POST", "/reload", auth=tuple(LOGIN.values())).status_code == 202, 20, "the login works")
+    assert send(node, "POST", "/reload").status_code == 401
     status, text = from_member(patroni, node, "POST", "/matriarch/api-login", LOGIN | {"password": "a second one"})
     assert status == 409 and "another login" in text
 

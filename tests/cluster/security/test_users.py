@@ -8,9 +8,9 @@ import struct
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-import requests
-from herd import system
+from herd import by_hand, system
 from herd.cluster import Herd
+from herd.marks import needs_root
 from herd.reloading import change, reload
 
 ROLES = ("viewer", "operator", "admin")
@@ -61,9 +61,7 @@ def login(role):
 
 
 def send(node, auth, method, path, body=None):
-    with requests.Session() as session:
-        session.trust_env = False
-        return session.request(method, f"http://{node.host}:{node.rest_port}{path}", json=body, auth=auth, timeout=30)
+    return by_hand.send(node, method, path, auth, json=body)
 
 
 def test_the_hash_is_scrypt(build):
@@ -91,8 +89,7 @@ def test_an_operator_changes_no_parameter_by_another_spelling(node, parameters):
 def test_an_operator_pauses_by_the_command_line_and_is_on_record(node):
     environment = os.environ | {"PATRONI_CTL_USERNAME": "the.operator", "PATRONI_CTL_PASSWORD": PASSWORD + "operator"}
     for words in (("pause", "--for", "1h", "--reason", "disks"), ("resume",)):
-        done = node.herd.ctl(*words, "--wait", env=environment)
-        assert done.returncode == 0, done.stdout + done.stderr
+        node.herd.do(*words, "--wait", env=environment)
     node.herd.configure(**{"postgresql.parameters.work_mem": "6MB"})
     system.wait_until(lambda: "postgresql.parameters.work_mem=5MB -> 6MB" in node.herd.ctl("events", "--audit").stdout, 10, "the change is on record")
     events = [json.loads(line) for line in node.herd.ctl("events", "--audit", "--json").stdout.splitlines()]
@@ -172,7 +169,7 @@ def test_each_role_on_each_route(node, least, method, path, body):
         assert send(node, allowed, method, path, body).status_code not in (401, 403, 429), allowed
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
+@needs_root
 def test_an_api_that_nothing_guards(build):
     with Herd(build, size=1, scope="open", networked=True) as herd:
         node = herd.nodes[0]

@@ -32,11 +32,6 @@ def command(herd, access, *arguments, patience_s=20, **options):
                       env=os.environ | {"MATRIARCHCTL_DCS_TIMEOUT": str(patience_s)}, **options)
 
 
-def output(done):
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
-
-
 # ---- who is refused ----
 
 
@@ -74,7 +69,7 @@ def assert_refused(herd, access, reason):
 
 
 def test_the_right_certificate(herd):
-    assert "Leader" in output(command(herd, by_certificate(herd), "list"))
+    assert "Leader" in system.stdout_of(command(herd, by_certificate(herd), "list"))
 
 
 def test_a_wrong_authority(herd):
@@ -145,7 +140,7 @@ def overheard(herd, in_clear):
         for node in herd.nodes:
             node.start()
         herd.wait_healthy(120)
-        output(command(herd, herd.access, "edit-config", "--force", "--set", f"motto={secrets['value']}"))
+        system.stdout_of(command(herd, herd.access, "edit-config", "--force", "--set", f"motto={secrets['value']}"))
         system.wait_until(lambda: all(secrets["value"] in node.get("/config")[1] for node in herd.nodes), 20, "every node has the change")
     packets = file.read_bytes()
     found = shown(packets, secrets)
@@ -189,7 +184,7 @@ def test_validate_config(herd):
     settings = herd.nodes[1].settings()
     for section in ("restapi", "postgresql"):
         settings[section]["connect_address"] = settings[section]["connect_address"].replace("127.0.0.1", "127.0.0.2")  # the first is refused there
-    output(validate())
+    system.stdout_of(validate())
     (name,) = MISTAKES.keys() & settings.keys()
     settings[name][MISTAKES[name]] = "non:sense"
     done = validate()
@@ -198,22 +193,22 @@ def test_validate_config(herd):
 
 def test_commands_that_look(herd):
     leader = herd.wait_healthy(120)
-    output(herd.ctl("wait", "--for", "streaming=all"))
-    assert {row["Member"]: row["Role"] == "Leader" for row in json.loads(output(herd.ctl("list", "--json")))} == {node.name: node is leader for node in herd.nodes}
-    assert json.loads(output(herd.ctl("show-config", "--json"))) == json.loads(herd.record("config"))
-    assert json.loads(output(herd.ctl("topology", "--json")))["leader"] == leader.name
-    assert f"port={leader.postgres_port}" in output(herd.ctl("dsn"))
+    herd.do("wait", "--for", "streaming=all")
+    assert {row["Member"]: row["Role"] == "Leader" for row in json.loads(herd.do("list", "--json"))} == {node.name: node is leader for node in herd.nodes}
+    assert json.loads(herd.do("show-config", "--json")) == json.loads(herd.record("config"))
+    assert json.loads(herd.do("topology", "--json"))["leader"] == leader.name
+    assert f"port={leader.postgres_port}" in herd.do("dsn")
     asked = herd.ctl("query", "-U", "postgres", "-d", "postgres", "-c", "SHOW port", env=os.environ | {"PGPASSWORD": PASSWORDS["superuser"]})
-    assert str(leader.postgres_port) in output(asked)
-    assert herd.candidate().name in output(herd.ctl("what-if", f"{leader.name}=down"))
+    assert str(leader.postgres_port) in system.stdout_of(asked)
+    assert herd.candidate().name in herd.do("what-if", f"{leader.name}=down")
     for words in (["status"], ["why"], ["why-no-leader"], ["events"], ["version", herd.scope], ["generate", "haproxy"]):
-        assert leader.name in output(herd.ctl(*words)), words
+        assert leader.name in herd.do(*words), words
     assert (herd.ctl("store", "status").returncode == 0) == isinstance(herd, GuardedEmbedded)
 
 
 def test_commands_that_change(herd):
     def run(*words):
-        return output(herd.ctl(*words, timeout=120))
+        return herd.do(*words, timeout=120)
 
     first = herd.wait_healthy(120)
     run("edit-config", "--force", "--pg", "work_mem=9MB")
@@ -251,5 +246,5 @@ def test_remove(herd):
     assert herd.ctl("remove", herd.scope, input="another\n").returncode == 1
     assert herd.record("config") and herd.record("initialize")
     system.send([pid for node in herd.nodes for pid in node.agent()], signal.SIGSTOP)
-    output(herd.ctl("remove", herd.scope, input=f"{herd.scope}\nYes I am aware\n{leader.name}\n"))
+    herd.do("remove", herd.scope, input=f"{herd.scope}\nYes I am aware\n{leader.name}\n")
     assert [herd.record(name) for name in ("config", "initialize", "leader")] == [None] * 3

@@ -46,8 +46,7 @@ def test_the_controller_manager_leaves_the_records(build, kept_by):
             rules = [rule for rule in kubernetes.request("GET", role)[1]["rules"] if rule["resources"] != ["services"]]
             assert kubernetes.request("PATCH", role, {"rules": rules})[0] == 200
         herd.start(90)
-        done = herd.ctl("switchover", herd.scope, "--candidate", herd.candidate().name, "--scheduled", "2099-01-01T00:00+00:00", "--force")
-        assert done.returncode == 0, done.stdout + done.stderr
+        herd.do("switchover", herd.scope, "--candidate", herd.candidate().name, "--scheduled", "2099-01-01T00:00+00:00", "--force")
         served = records if kept_by == "service" else set()
         system.wait_until(lambda: records & kubernetes.objects("services").keys() == served, 20, f"the services are {served}")
         for node in herd.nodes:
@@ -111,8 +110,7 @@ def test_the_embedded_store_needs_no_kubernetes(build):
             wait_called_primary(herd, second)
             first.start()
             herd.wait_healthy(60)
-            done = herd.ctl("switchover", herd.scope, "--candidate", first.name, "--force")
-            assert done.returncode == 0, done.stdout + done.stderr
+            herd.do("switchover", herd.scope, "--candidate", first.name, "--force")
             wait_called_primary(herd, first)
         assert two_writers([writer]) == []
         assert lost_writes([writer], herd.leader()) == []

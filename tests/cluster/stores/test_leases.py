@@ -2,7 +2,6 @@
 import base64
 import http.client
 import json
-import os
 import random
 import signal
 import socket
@@ -13,8 +12,8 @@ import time
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-import pytest
 from herd import system
+from herd.marks import needs_root
 from herd.network import Network
 
 TTL_S = 1.0
@@ -140,7 +139,7 @@ def strike(members, dice):
     return fault
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs root for a network of its own")
+@needs_root
 def test_nobody_holds_a_lease_that_another_was_granted(build):
     with stores(build / "store_driver") as members:
         stopping = threading.Event()

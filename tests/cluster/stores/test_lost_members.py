@@ -14,12 +14,8 @@ def wait(herd, condition, what):
     return system.wait_until(condition, 90, lambda: f"{what}\n{herd.ctl('status').stdout}{herd.diagnosis}")
 
 
-def status(herd, *options):
-    return json.loads(herd.ctl(*options, "status", "--json").stdout)
-
-
 def lost(herd, *options):
-    return {row["name"]: row["last_seen"] for row in status(herd, *options)["members"] if row["lost"]}
+    return {row["name"]: row["last_seen"] for row in herd.report(*options)["members"] if row["lost"]}
 
 
 def state_on_roster(node, name):
@@ -45,7 +41,7 @@ def assert_it_is_shown(herd, gone, since):
         assert lost(herd, *way) == since
         assert f"{gone.name}  is lost, last seen 2" in herd.ctl(*way, "why", gone.name).stdout
         if isinstance(herd, GuardedEmbedded):
-            assert not status(herd, *way)["failover"]["possible"]
+            assert not herd.report(*way)["failover"]["possible"]
             assert "if one more voting member is lost" in herd.ctl(*way, "status").stdout
     assert gone.name not in herd.ctl("list").stdout
     assert herd.ctl("wait", "--for", "streaming=all", "--timeout", "1s").returncode == 4

@@ -1,7 +1,6 @@
 """`store move` between real stores, under a client that writes (docs/store-move.md)."""
 import contextlib
 import json
-import os
 import re
 import signal
 import subprocess
@@ -13,8 +12,9 @@ import pytest
 from herd import system
 from herd.client import Client
 from herd.hosts import STORES, takeover_settings
+from herd.marks import needs_root
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
+pytestmark = needs_root
 MOVED_AWAY = "9999999999999999999"
 
 

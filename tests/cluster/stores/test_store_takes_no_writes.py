@@ -12,7 +12,7 @@ pytestmark = [pytest.mark.long, pytest.mark.stores]
 
 
 def is_refused(herd):
-    return any(cause["code"] == "store_takes_no_writes" for cause in json.loads(herd.ctl("status", "--json").stdout)["because"])
+    return "store_takes_no_writes" in herd.causes()
 
 
 def test_etcd_is_out_of_space(build):

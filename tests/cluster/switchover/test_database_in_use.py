@@ -28,12 +28,6 @@ FREES_REPLAY_FOR_S = 0.5  # model::kFreeReplayFor: so long after its stream has 
 WAITS = "SELECT 1 FROM pg_stat_activity WHERE backend_type = 'startup' AND (wait_event_type ~ 'Lock|Buffer' OR wait_event ~ 'Conflict')"
 
 
-def execute(node, *statements):
-    with contextlib.closing(node.connect()) as connection:
-        for statement in statements:
-            connection.cursor().execute(statement)
-
-
 def session(node, application, statement):
     connection = node.connect()
     connection.cursor().execute(f"SET application_name = '{application}'")
@@ -53,17 +47,17 @@ def hold_replay(herd, standbys, conflict="lock"):
     """The readers that do it."""
     time.sleep(FREES_REPLAY_FOR_S)
     primary = herd.leader()
-    execute(primary, "DROP TABLE IF EXISTS held", "CREATE TABLE held AS SELECT 1 id", "BEGIN; INSERT INTO held VALUES (2); ROLLBACK", "CHECKPOINT")
+    primary.query("DROP TABLE IF EXISTS held", "CREATE TABLE held AS SELECT 1 id", "BEGIN; INSERT INTO held VALUES (2); ROLLBACK", "CHECKPOINT")
     [(end,)] = primary.query("SELECT pg_current_wal_flush_lsn()")
     for node in standbys:
         system.wait_until(lambda: node.query(f"SELECT 1 WHERE pg_last_wal_replay_lsn() >= '{end}'"), 20, "the table is there")
     reading, writing = CONFLICTS[conflict]
     readers = [session(node, "report", reading) for node in standbys]
-    execute(primary, *writing)
+    primary.query(*writing)
 
     def all_wait():
         # Each time: any query under way on the primary keeps a vacuum from removing the row.
-        execute(primary, "VACUUM (TRUNCATE false) held", "CHECKPOINT")
+        primary.query("VACUUM (TRUNCATE false) held", "CHECKPOINT")
         return all(node.query(WAITS) for node in standbys)
 
     system.wait_until(all_wait, 20, f"replay waits for a {conflict}")
@@ -108,7 +102,7 @@ def silent_receivers(herd, node):
             system.wait_until(lambda: node.query("SELECT 1 FROM pg_stat_replication WHERE application_name = 'pg_receivewal' AND state = 'streaming'"),
                               20, "pg_receivewal streams")
             receiver.send_signal(signal.SIGSTOP)
-            execute(node, "SELECT pg_logical_emit_message(true, 'filler', repeat('x', 1000000)) FROM generate_series(1, 20)")
+            node.query("SELECT pg_logical_emit_message(true, 'filler', repeat('x', 1000000)) FROM generate_series(1, 20)")
             yield
         finally:
             receiver.kill()
@@ -189,7 +183,7 @@ def test_a_session_that_does_not_end_is_fenced(build, dynamic):
     with EtcdHerd(build, size=2, dynamic=dynamic) as herd:
         herd.start()
         old, new = herd.leader(), herd.candidate()
-        execute(old, "CREATE TABLE last AS SELECT 1 id", "CREATE USER writer PASSWORD 'secret'")  # named as a process of the server
+        old.query("CREATE TABLE last AS SELECT 1 id", "CREATE USER writer PASSWORD 'secret'")  # named as a process of the server
         stuck = psycopg2.connect(old.dsn(), user="writer", password="secret", application_name="stuck")
         with suspended(stuck.get_backend_pid()):
             assert switch_over(herd, new)[0] == 0, herd.diagnosis
@@ -211,7 +205,7 @@ def test_after_a_fence_the_old_primary_starts_again_if_the_candidate_lacks_a_com
                 pool.submit(switch_over, herd, new)
                 system.wait_until(lambda: old.query("SELECT 1 FROM pg_stat_activity WHERE query = 'CHECKPOINT'"), 20, "the switchover begins")
                 system.send([sender], signal.SIGSTOP)
-                execute(old, "CREATE TABLE last AS SELECT 1 id")
+                old.query("CREATE TABLE last AS SELECT 1 id")
             wait_primary(herd, new, 40)
         assert "starting the primary again" in old.tail(10000)
         assert new.query("TABLE last") == [(1,)]

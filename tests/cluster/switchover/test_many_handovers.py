@@ -102,8 +102,7 @@ def hand_over(herd, chance):
     """A switchover, or the loss of the primary's host; returns which."""
     leader = herd.leader()
     if chance.random() < 0.5:
-        done = herd.ctl("switchover", herd.scope, "--leader", leader.name, "--candidate", herd.candidate().name, "--force", timeout=60)
-        assert done.returncode == 0, done.stdout + done.stderr
+        herd.do("switchover", herd.scope, "--leader", leader.name, "--candidate", herd.candidate().name, "--force", timeout=60)
         herd.wait_leader(30, other_than=leader)
         return "switchovers"
     leader.kill_everything()

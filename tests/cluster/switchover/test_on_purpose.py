@@ -1,6 +1,5 @@
 """What the operator did on purpose stays."""
 import itertools
-import json
 import signal
 import threading
 import time
@@ -19,25 +18,20 @@ pytestmark = pytest.mark.long
 PATIENT = {"ttl": 10, "retry_timeout": 3}
 
 
-def command(herd, *words):
-    done = herd.ctl(*words)
-    assert done.returncode == 0, done.stdout + done.stderr
-
-
 def never(condition, seconds):
     with pytest.raises(TimeoutError):
         system.wait_until(condition, seconds, "")
 
 
 def switch_over(herd, candidate):
-    command(herd, "switchover", herd.scope, "--candidate", candidate.name, "--force")
+    herd.do("switchover", herd.scope, "--candidate", candidate.name, "--force")
     system.wait_until(lambda: candidate.get("/primary")[0] == 200, 30, "the new primary")
 
 
 def test_the_old_primary_comes_back_in_a_pause(build):
     with Herd(build, dynamic=PATIENT) as herd:
         herd.start()
-        command(herd, "pause", "--wait")
+        herd.do("pause", "--wait")
         for _ in range(4):
             switch_over(herd, herd.candidate())
             herd.wait_healthy()
@@ -57,7 +51,7 @@ def test_a_former_primary_that_is_started_by_hand_and_shuts_out_its_agent_stops_
         former = herd.leader()
         former.kill_everything()
         primary = herd.wait_leader(other_than=former)
-        command(herd, "pause", "--wait")
+        herd.do("pause", "--wait")
         former.start()
         system.wait_until(lambda: "PAUSE: postgres is not running" in former.log.read_text(), 30, former.tail)
         rules = former.directory / "only-local.conf"  # the agent comes by TCP, and would write pg_hba.conf anew
@@ -67,7 +61,7 @@ def test_a_former_primary_that_is_started_by_hand_and_shuts_out_its_agent_stops_
         assert takes_a_write(former)
 
         began = time.monotonic()
-        command(herd, "resume")
+        herd.do("resume")
         system.wait_until(lambda: not takes_a_write(former), 5, lambda: f"it takes no more writes{herd.diagnosis}")
         print(f"it took writes for {time.monotonic() - began:.1f} s more")
         assert herd.wait_healthy() is primary
@@ -80,21 +74,21 @@ def test_a_switchover_by_hand_in_a_pause_keeps_its_writes(build, successor):
         herd.start()
         former, synchronous = herd.leader(), herd.candidate()
         [promoted] = [node for node in herd.replicas() if (node is synchronous) == (successor == "synchronous")]
-        command(herd, "pause", "--wait")
+        herd.do("pause", "--wait")
         pg_ctl(former, "stop")
         pg_ctl(promoted, "promote")
         psql(promoted, "CREATE TABLE by_hand AS SELECT 1")
 
         def commands():
-            return [step["action"] for step in json.loads(herd.ctl("status", "--json").stdout)["steps"] if step["command"]]
+            return [step["action"] for step in herd.report()["steps"] if step["command"]]
         failover = f"failover {herd.scope} --candidate {promoted.name}"
         system.wait_until(lambda: any(one.endswith(failover) for one in commands()), 20, lambda: herd.ctl("status").stdout)
         assert not [one for one in commands() if " restart " in one or " resume " in one]
         for refused in (("resume",), ("restart", herd.scope, former.name, "--force")):
             done = herd.ctl(*refused)
             assert done.returncode == 1 and f"failover --candidate {promoted.name}" in done.stderr, done.stdout + done.stderr
-        command(herd, *failover.split(), "--force")
-        command(herd, "resume")
+        herd.do(*failover.split(), "--force")
+        herd.do("resume")
         assert herd.wait_healthy() is promoted
         system.wait_until(lambda: [node.rows_so_far("SELECT * FROM by_hand") for node in herd.nodes] == [[(1,)]] * 3, 20, "all have its row")
 
@@ -106,10 +100,10 @@ def test_a_standby_with_writes_of_its_own_does_not_win_a_failover_by_them(build,
             node.extra["postgresql"] = {"use_pg_rewind": False}
         herd.start()
         primary, (astray, sound) = herd.leader(), herd.replicas()
-        command(herd, "pause", "--wait")
+        herd.do("pause", "--wait")
         pg_ctl(astray, "promote")
         psql(astray, "CREATE TABLE astray AS SELECT generate_series(1, 20000)")
-        command(herd, "resume")
+        herd.do("resume")
         system.wait_until(lambda: astray.get("/health")[0] == 200 and f"{astray.name} cannot follow" in herd.ctl("status").stdout, 40, "it runs, diverged")
         psql(primary, "CREATE TABLE confirmed AS SELECT 1")
         system.wait_until(lambda: sound.rows_so_far("SELECT * FROM confirmed"), 20, "the other standby has the row")
@@ -161,7 +155,7 @@ def test_the_cluster_is_taken_back_in_time_as_the_manual_says(build):
         login = f"host={node.host} port={node.postgres_port} user=replication password={PASSWORDS['replication']}"
         tool(node, "pg_basebackup", "-D", backup, "-c", "fast", "-d", login)
         psql(node, "CREATE TABLE kept AS SELECT 1", "SELECT pg_create_restore_point('before')", "DROP TABLE kept")
-        command(herd, "pause", "--wait")
+        herd.do("pause", "--wait")
         for one in [node, *standbys]:
             pg_ctl(one, "stop")
         way_back = [(one.data / "global/pg_control").read_bytes() for one in standbys]
@@ -175,14 +169,14 @@ def test_the_cluster_is_taken_back_in_time_as_the_manual_says(build):
 
         pg_ctl(node, "start")
         system.wait_until(lambda: psql(node, "SELECT pg_is_wal_replay_paused()"), 30, "recovery has reached its target")
-        command(herd, "reload", herd.scope, node.name, "--force")
+        herd.do("reload", herd.scope, node.name, "--force")
         never(lambda: (node.data / "postgresql.auto.conf").read_text() != asked, 2)
         psql(node, "SELECT pg_wal_replay_resume()")
         assert herd.wait_leader() is node
         never(lambda: any(one.postmaster() for one in standbys), 3)
         assert [(one.data / "global/pg_control").read_bytes() for one in standbys] == way_back
 
-        command(herd, "resume", "--wait")
+        herd.do("resume", "--wait")
         herd.wait_healthy(90)
         for one in herd.nodes:
             system.wait_until(lambda: one.rows_so_far("TABLE kept") == [(1,)], 20, f"the table is back on {one.name}")
@@ -208,7 +202,7 @@ def test_the_server_of_pg_upgrade_does_not_lead(build):
     with Herd(build, size=1, dynamic=PATIENT) as herd:
         herd.start()
         node = herd.nodes[0]
-        command(herd, "pause", "--wait")
+        herd.do("pause", "--wait")
         pg_ctl(node, "stop")
         pg_ctl(node, "start", "-o", f"-p {herd.ports.take()} -b -c listen_addresses=''")
         wait_for_complaint(node, "pg_upgrade")
@@ -249,13 +243,13 @@ def test_a_scheduled_restart_outlasts_the_agent_and_so_does_its_flush(build):
             system.wait_until(lambda: not system.is_alive(old) and node.status().get("state") == "running", 20, "the next agent has looked")
             return node.status().get("scheduled_restart")
 
-        command(herd, "restart", herd.scope, "--scheduled", "+12h", "--pg-version", "99.1", "--force")
+        herd.do("restart", herd.scope, "--scheduled", "+12h", "--pg-version", "99.1", "--force")
         system.wait_until(lambda: "scheduled_restart" in node.members()[0], 10, "it is listed")
         scheduled = node.status()["scheduled_restart"]
         (file,) = system.wait_until(lambda: list(node.directory.glob("*/scheduled_restart.json")), 10, "it is kept")
         assert schedule_of_next_agent() == scheduled
         file.unlink()  # earlier versions write none
         assert schedule_of_next_agent() == scheduled
-        command(herd, "flush", herd.scope, "restart", "--force")
+        herd.do("flush", herd.scope, "restart", "--force")
         system.wait_until(lambda: file.read_text() == "null", 10, "it is dropped")
         assert schedule_of_next_agent() is None

@@ -7,23 +7,14 @@ import time
 import psycopg2
 import pytest
 from herd import system
-from herd.day_two import DayTwo, fetched
+from herd.day_two import DayTwo, upgrade_to
+from herd.sql import in_session
 
 pytestmark = pytest.mark.long
 
 
 def run(node, *statements, **login):
-    """Returns the rows of the last one."""
-    with contextlib.closing(psycopg2.connect(node.dsn(), client_encoding="UTF8", **login)) as connection:
-        connection.autocommit = True
-        cursor = connection.cursor()
-        for statement in statements:
-            cursor.execute(statement)
-        return cursor.fetchall() if cursor.description else None
-
-
-def upgrade(version):
-    return "upgrade-major", "--to", version, "--bin-dir", fetched(version), "--force"
+    return in_session(psycopg2.connect(node.dsn(), client_encoding="UTF8", **login), *statements)
 
 
 def test_a_clean_restart_of_the_only_node_keeps_unlogged_rows(build):
@@ -68,10 +59,10 @@ def test_after_an_upgrade_no_index_answers_wrongly(build):
             "CREATE INDEX search ON notes USING gin (to_tsvector('simple', words))", "CREATE TYPE mood AS ENUM ('bad')",
             "CREATE FUNCTION as_it_is(words text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN PERFORM 'bad'::mood; RETURN words; END $$",
             "CREATE INDEX mine_ccnew ON notes USING gin (to_tsvector('german', as_it_is(words)))", dbname="shop")
-        assert "could not be rebuilt" in cluster.refuses(*upgrade(18), "--check")
+        assert "could not be rebuilt" in cluster.refuses(*upgrade_to(18), "--check")
         run(primary, "ALTER FUNCTION as_it_is SET search_path = public", dbname="shop")
         assert run(primary, *search, dbname="shop") == [(200,)]
-        command, answers = cluster.until_step(1, *upgrade(18)), set()
+        command, answers = cluster.until_step(1, *upgrade_to(18)), set()
         while command.poll() is None:
             for node in cluster.nodes:
                 with contextlib.suppress(psycopg2.OperationalError):
@@ -93,15 +84,15 @@ def test_an_upgrade_widens_no_right_and_makes_statistics_without_the_repository(
         [node] = cluster.nodes
         cluster.do("backup", "setup", "--repo", cluster.repository, "--force")
         run(node, "CREATE DATABASE año TEMPLATE template0 ENCODING LATIN1 LOCALE 'C'")
-        assert "rename it to ASCII" in cluster.refuses(*upgrade(17), "--check")
+        assert "rename it to ASCII" in cluster.refuses(*upgrade_to(17), "--check")
         run(node, "ALTER DATABASE año RENAME TO ano", "CREATE USER guest", "CREATE USER watcher", "CREATE EXTENSION pg_stat_statements",
             "REVOKE ALL ON pg_stat_statements FROM PUBLIC", "REVOKE ALL ON FUNCTION pg_stat_statements(boolean) FROM PUBLIC",
             "GRANT SELECT ON pg_stat_statements TO watcher", "GRANT EXECUTE ON FUNCTION pg_stat_statements(boolean) TO watcher")
         cluster.archive_a_row()
         cluster.repository.chmod(0)
-        cluster.refuses(*upgrade(17))
+        cluster.refuses(*upgrade_to(17))
         assert node.query("SELECT count(*), current_setting('server_version') LIKE '17%' FROM pg_stats WHERE tablename = 'rows'") == [(1, True)]
         cluster.repository.chmod(0o700)
-        cluster.do(*upgrade(17))
+        cluster.do(*upgrade_to(17))
         assert node.query("SELECT installed_version = default_version FROM pg_available_extensions WHERE name = 'pg_stat_statements'") == [(True,)]
         assert node.query(rights) == [(False, False), (True, True)]

@@ -3,7 +3,7 @@ import itertools
 
 import pytest
 from herd import system
-from herd.day_two import DayTwo, fetched
+from herd.day_two import DayTwo, upgrade_to
 
 pytestmark = pytest.mark.long
 
@@ -15,10 +15,6 @@ def cluster(build):
         herd.write("CREATE UNLOGGED TABLE unlogged AS SELECT 1 AS one; CREATE EXTENSION pg_buffercache")
         herd.do("backup", "setup", "--repo", herd.repository, "--force")
         yield herd
-
-
-def upgrade_to(version):
-    return "upgrade-major", "--to", version, "--bin-dir", fetched(version), "--force"
 
 
 def test_check_names_each_obstacle(cluster):

@@ -7,16 +7,12 @@ import psycopg2
 import psycopg2.extras
 import pytest
 from herd import system
-from herd.day_two import DayTwo, fetched
+from herd.day_two import DayTwo, upgrade_to
 
 pytestmark = pytest.mark.long
 
 LOGICAL = {"postgresql": {"parameters": {"wal_level": "logical", "wal_retrieve_retry_interval": "200ms"}}, "ignore_slots": [{"type": "logical"}]}
 SLOTS = "SELECT slot_name, plugin, database, two_phase FROM pg_replication_slots WHERE slot_type = 'logical' ORDER BY 1"
-
-
-def upgrade_to(version):
-    return "upgrade-major", "--to", version, "--bin-dir", fetched(version), "--force"
 
 
 @pytest.fixture(scope="module")

@@ -22,19 +22,6 @@ def herd(build):
         yield cluster
 
 
-def execute(node, *statements):
-    connection = node.connect()
-    with connection.cursor() as cursor:
-        for statement in statements:
-            cursor.execute(statement)
-    connection.close()
-
-
-def next_primary(herd, old):
-    """It takes writes, which whoever has the lock does not at once."""
-    return system.wait_until(lambda: next((node for node in herd.nodes if node is not old and node.get("/primary")[0] == 200), None), 30, "another primary")
-
-
 def slots_of(node):
     return {name for (name,) in node.query("SELECT slot_name FROM pg_replication_slots")}
 
@@ -63,9 +50,8 @@ def test_switchover_loses_nothing(herd):
     old, new = herd.leader(), herd.candidate()
     with Writer(herd.nodes) as writer:
         writer.wait_for_acks(50)
-        done = herd.ctl("switchover", herd.scope, "--candidate", new.name, "--force")
-        assert done.returncode == 0, done.stdout + done.stderr
-        assert next_primary(herd, old) is new
+        herd.do("switchover", herd.scope, "--candidate", new.name, "--force")
+        assert herd.wait_primary(30, other_than=old) is new
         writer.wait_for_acks(50)
     herd.wait_healthy()
     assert lost_writes([writer], new) == []
@@ -74,11 +60,10 @@ def test_switchover_loses_nothing(herd):
 
 def test_a_consumer_misses_nothing(herd):
     old = herd.leader()
-    execute(old, "SELECT pg_logical_slot_get_changes('changes', NULL, NULL)", "CREATE TABLE consumed (id int)",
-            "INSERT INTO consumed SELECT generate_series(1, 100)")
-    done = herd.ctl("switchover", herd.scope, "--candidate", herd.candidate().name, "--force")
-    assert done.returncode == 0, done.stdout + done.stderr
-    new = next_primary(herd, old)
+    old.query("SELECT pg_logical_slot_get_changes('changes', NULL, NULL)", "CREATE TABLE consumed (id int)",
+              "INSERT INTO consumed SELECT generate_series(1, 100)")
+    herd.do("switchover", herd.scope, "--candidate", herd.candidate().name, "--force")
+    new = herd.wait_primary(30, other_than=old)
     changes = new.query("SELECT data FROM pg_logical_slot_get_changes('changes', NULL, NULL)")
     assert len([data for (data,) in changes if re.search(r"consumed: INSERT", data)]) == 100
     herd.wait_healthy()
@@ -89,11 +74,11 @@ def test_a_primary_with_wal_of_its_own_is_rewound(herd):
     directory = (old.data / "PG_VERSION").stat().st_ino
     standbys = [pid for node in herd.replicas() for pid in system.family(node.postmaster())]
     system.send(standbys, signal.SIGSTOP)  # what follows does not fit into the buffers of a connection
-    execute(old, "CREATE TABLE alone AS SELECT generate_series(1, 1000000) AS id")
+    old.query("CREATE TABLE alone AS SELECT generate_series(1, 1000000) AS id")
     old.kill_everything()
     system.send(standbys, signal.SIGCONT)
-    new = next_primary(herd, old)
-    execute(new, "CREATE TABLE together (id int)")
+    new = herd.wait_primary(30, other_than=old)
+    new.query("CREATE TABLE together (id int)")
     old.start()
     herd.wait_healthy(90)
     assert "running pg_rewind" in old.log.read_text()
@@ -106,8 +91,7 @@ def test_parameters_reach_every_member(herd):
     for node in herd.nodes:
         system.wait_until(lambda: node.query("SHOW work_mem") == [("5MB",)], 20, f"work_mem on {node.name}")
         system.wait_until(lambda: "pending_restart" in node.status(), 20, f"{node.name} says that it must be restarted")
-    done = herd.ctl("restart", herd.scope, "--force")
-    assert done.returncode == 0, done.stdout + done.stderr
+    herd.do("restart", herd.scope, "--force")
     herd.wait_healthy()
     for node in herd.nodes:
         assert node.query("SHOW max_connections") == [("120",)]
