@@ -1,5 +1,4 @@
 """Imports as docs/import.md has them: into a new cluster, from an older one or from a plain server."""
-import json
 import re
 import subprocess
 import time
@@ -7,7 +6,7 @@ import time
 from cluster import Cluster
 from day_two import install_postgresql
 from manual import blocks, join_lines, until
-from ways_in import POOLED, route
+from ways_in import POOLED, causes, route
 
 GUIDE, REFERENCE = "docs/import.md", "docs/reference/import.md"
 PATIENCE_S = 300
@@ -39,7 +38,7 @@ class NewCluster(Cluster):
         return cls(hosts)
 
     def findings(self):
-        return {cause["code"] for cause in json.loads(self.type("matriarch status --json", may_fail=True, quiet=True))["because"]}
+        return set(causes(self))
 
 
 class ClusterBeside(NewCluster):

@@ -49,8 +49,7 @@ class Residents:
             resident.check(server)
 
     def wait_for_writes(self):
-        now = time.time()
-        until(lambda: self.direct.writes_since(now), 60, "writes are confirmed")
+        self.direct.wait_for_writes()
 
     @contextmanager
     def stops(self):

@@ -3,7 +3,7 @@ import contextlib
 
 import pytest
 from manual import until
-from ways_in import answer, causes, route, wait_for
+from ways_in import answer, causes, hba, route, wait_for
 
 SERVER, POOLER, PROXY = "host=db1,db2,db3 target_session_attrs=primary", "host=app port=6432", "host=app port=5000"
 EVERYBODY = "hostssl all all all scram-sha-256"
@@ -22,10 +22,6 @@ def gate(cluster):
 def client(cluster, gate):
     [host] = cluster.site.begin("warehouse")
     return host
-
-
-def hba(cluster, words, **options):
-    return cluster.type(f"matriarch hba --force {words} 2>&1", **options)
 
 
 @contextlib.contextmanager

@@ -2,7 +2,6 @@
 import json
 import shlex
 import subprocess
-import time
 
 import pytest
 import yaml
@@ -10,7 +9,7 @@ from busy_site import host_without_server
 from cluster import AUTHORITY
 from manual import join_lines, until
 from routers import dsn_of_primary
-from ways_in import POOLED, answer, route
+from ways_in import POOLED, answer, causes, route
 from writers import Writer
 
 FILE, KEYS, SERVICE = "/etc/matriarch/main.yml", "/etc/matriarch/main", "matriarch@main"
@@ -70,17 +69,8 @@ def routers_serve(app):
     return all(answer(app, f"{POOLED} dbname=postgres port={port}") == "f" for port in (6432, 5000))
 
 
-def causes(host):
-    return {cause["code"] for cause in json.loads(host.type("matriarch status --json", may_fail=True, quiet=True))["because"]}
-
-
 def await_causes(host, wanted):
-    until(lambda: causes(host) == wanted, 90, lambda: f"status names {wanted}:\n{host.type('matriarch status', may_fail=True)}")
-
-
-def keeps_writing(writer):
-    since = time.time()
-    until(lambda: writer.writes_since(since), 60, "the client writes")
+    until(lambda: causes(host).keys() == wanted, 90, lambda: f"status names {wanted}:\n{host.type('matriarch status', may_fail=True)}")
 
 
 @pytest.fixture(scope="module")
@@ -108,7 +98,7 @@ def writer(cluster, app):
     app.write("/etc/authority.crt", cluster.hosts[0].read(AUTHORITY))
     writer = Writer(app, "renewal", [dsn_of_primary(cluster, "app", "renewal")], PATIENCE_S=10)
     writer.start(cluster.settle())
-    keeps_writing(writer)
+    writer.wait_for_writes()
     return writer
 
 
@@ -125,7 +115,7 @@ def test_no_old_password_or_key_lets_the_removed_host_in(cluster, removed, app, 
     said = cluster.type("matriarch rotate-secrets 2>&1", "y\n")
     assert "rotate-secrets --finish" in said
     assert cluster.settle() is primary
-    keeps_writing(writer)
+    writer.wait_for_writes()
     new = secrets_of(primary)
     assert [secrets_of(node) for node in cluster.hosts] == [new] * 3 and not set(new.values()) & set(old.values())
     assert [ways_in(removed, old, node) for node in cluster.hosts] == [set()] * 3
@@ -167,7 +157,7 @@ def test_both_authorities_count_until_the_finish(cluster, removed, app, writer):
     before = cluster.settle()
     cluster.type("matriarch switchover --force")
     assert cluster.settle() is not before
-    keeps_writing(writer)
+    writer.wait_for_writes()
     until(lambda: routers_serve(app), 30, "the routers follow")
     assert answer(app, f"{POOLED} dbname=postgres sslmode=verify-full sslrootcert=/root/tried.crt") == "f"  # the new authority alone
     await_causes(before, set())
@@ -196,7 +186,7 @@ def test_it_goes_on_when_its_command_and_its_driver_are_killed(cluster, writer):
     assert "Success" in first.type("matriarch operation follow 2>&1")
     new = secrets_of(first)
     assert [secrets_of(node) for node in cluster.hosts] == [new] * 3 and not set(new.values()) & set(old.values())
-    keeps_writing(writer)
+    writer.wait_for_writes()
 
 
 def test_a_witness_that_came_before_is_waited_for(cluster, app, writer):
@@ -216,7 +206,7 @@ def test_a_witness_that_came_before_is_waited_for(cluster, app, writer):
     assert routers_serve(app)
     assert witness.read(AUTHORITY) == cluster.hosts[0].read(AUTHORITY)
     await_causes(cluster.settle(), set())
-    keeps_writing(writer)
+    writer.wait_for_writes()
     witness.type("matriarch leave --force")  # or it would hold up the next renewal
 
 

@@ -4,7 +4,7 @@ import time
 
 import pytest
 from manual import until
-from ways_in import BY_TRANSACTION, POOLED, POOLER, answer, causes, logins_failed_by_reloads, open_session, route, wait_for
+from ways_in import BY_TRANSACTION, POOLED, POOLER, answer, causes, hba, logins_failed_by_reloads, open_session, route, wait_for
 
 PROXIED = "host=app port=5000 user=app password=secret connect_timeout=10"
 EVERYBODY = "hostssl all all all scram-sha-256"
@@ -17,10 +17,6 @@ def gate(cluster):
     for program in ("pgbouncer", "pgbouncer --pool transaction", "haproxy"):
         route(host, cluster, program)
     return host
-
-
-def hba(cluster, words, **options):
-    return cluster.type(f"matriarch hba --force {words} 2>&1", **options)
 
 
 def ways(cluster):

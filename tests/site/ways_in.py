@@ -61,3 +61,7 @@ def logins_failed_by_reloads(host):
         host.write(f"/root/{port}.sql", f"SELECT 1 / ({role} pg_is_in_recovery())::int")
     return host.type(f"""for port in 5000 5001; do pgbench -n -C -c 4 -j 4 -T 12 -f /root/$port.sql "{POOLED} dbname=postgres port=$port" 2>&1 > /dev/null & done
         for _ in $(seq 10); do sleep 1; systemctl reload matriarch-main-haproxy; done; wait""")
+
+
+def hba(cluster, words, **options):
+    return cluster.type(f"matriarch hba --force {words} 2>&1", **options)

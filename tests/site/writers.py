@@ -4,6 +4,7 @@ import shlex
 import time
 from typing import NamedTuple
 
+from manual import until
 from routers import dsn_of_primary
 
 LATELY_S = 5
@@ -42,6 +43,10 @@ class Writer:
 
     def writes_since(self, moment):
         return sum(at > moment for at in self.confirmed().values()) >= 50
+
+    def wait_for_writes(self):
+        now = time.time()
+        until(lambda: self.writes_since(now), 60, f"writes into {self.name} are confirmed")
 
     def longest_stop_since(self, moment):
         """In seconds between two commits."""
