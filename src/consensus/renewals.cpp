@@ -87,7 +87,7 @@ asio::awaitable<std::optional<Renewals::Kept>> Renewals::keep_alive(machine::Lea
 
 asio::awaitable<void> Renewals::ask_for_lease_times() {
   const auto term = replica_.status().term;
-  // Where members of an earlier version cannot answer, every keep-alive is an entry, and the barrier is enough.
+  // Below feature level 3 every keep-alive is an entry, and the barrier is enough.
   while (replica_.leads() && replica_.status().term == term && !replica_.leases().may_judge()) {
     Request request(membership::AskLeaseTimes{.term = term});
     auto told = co_await ask_majority(std::move(request), Clock::now() + kAnswerTime);

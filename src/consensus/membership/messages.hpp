@@ -49,7 +49,7 @@ struct AskTransfer {
   std::uint64_t raft_id = 0;
 };
 // "This is how far my log goes": of a member that comes back, and of the leader now and then. Answered like Inquire, with what is known
-// of the asker's log in `outcome`. Earlier versions refuse it.
+// of the asker's log in `outcome`.
 struct Report {
   LogEnd log;
   bool leads = false;

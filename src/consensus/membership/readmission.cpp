@@ -223,12 +223,7 @@ asio::awaitable<bool> Readmission::leave(std::vector<Testimony> said) {
 boost::asio::awaitable<std::optional<Reply>> send_report(raft::Calls& calls, std::string address, std::uint64_t id,
                                                          Report report, std::chrono::milliseconds timeout) {
   auto bytes = encode(Request(report));
-  auto answered = co_await calls.call(address, id, std::move(bytes), timeout);
-  if (!answered) co_return std::nullopt;
-  auto reply = decode_reply(*answered);
-  if (!reply || reply->condition) co_return reply;
-  bytes = encode(Request(Inquire()));
-  answered = co_await calls.call(std::move(address), id, std::move(bytes), timeout);
+  const auto answered = co_await calls.call(std::move(address), id, std::move(bytes), timeout);
   co_return answered ? decode_reply(*answered) : std::nullopt;
 }
 

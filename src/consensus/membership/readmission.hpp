@@ -23,8 +23,7 @@
 
 namespace matriarch::consensus::membership {
 
-// Tells another member how far our log goes. The first release refuses a Report, and is then sent an Inquire: its reply
-// has its condition, and nothing about our log. `timeout` bounds each of the two calls. Nothing: no answer.
+// Tells another member how far our log goes. Nothing: no answer.
 boost::asio::awaitable<std::optional<Reply>> send_report(raft::Calls& calls, std::string address, std::uint64_t id,
                                                          Report report, std::chrono::milliseconds timeout);
 

@@ -1,4 +1,4 @@
-// Where each member of the store is. An ordinary key says it, so that earlier versions carry it along; a witness has no
+// Where each member of the store is. An ordinary key says it; a witness has no
 // member key that could.
 #pragma once
 

@@ -20,7 +20,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto kGoingBackIsPossible = std::chrono::hours(6);
 constexpr auto kRound = 500ms;         // between two looks at the members
 constexpr auto kAliveFor = 2s;         // after an answer
 constexpr auto kInquiryTime = 1s;
@@ -95,7 +94,6 @@ void Steward::begin_leadership() {
   if (status.term == led_term_) return;
   led_term_ = status.term;
   led_since_ = Clock::now();
-  all_are_new_since_ = {};
   heard_.clear();
   troubles_.clear();
   next_transfer_ = led_since_ + settings_.election_timeout;
@@ -354,15 +352,6 @@ asio::awaitable<Reply> Steward::answer(AskTransfer asked) {
   co_return verdict(Reply::Verdict::kDone);
 }
 
-// Where earlier programs served, they can be put back for some hours after the last of them has gone. Then begins what they do not understand:
-// they would take leases away that are renewed in memory.
-bool Steward::may_still_go_back(std::uint32_t level) {
-  if (level < machine::kRenewalsInMemoryFrom) all_are_new_since_ = {};
-  else if (all_are_new_since_ == Moment{}) all_are_new_since_ = Clock::now();
-  const bool was_served_by_earlier = replica_.machine().feature_level() == machine::kRenewalsInMemoryFrom - 1;
-  return was_served_by_earlier && Clock::now() - all_are_new_since_ < kGoingBackIsPossible;
-}
-
 // --- the rest ---------------------------------------------------------------------------------------------------
 
 asio::awaitable<void> Steward::tidy() {
@@ -377,7 +366,7 @@ asio::awaitable<void> Steward::tidy() {
     const auto known = machine.nodes().find(member.id);
     level = known == machine.nodes().end() ? machine.feature_level() : std::min(level, known->second.feature_level);
   }
-  if (!may_still_go_back(level) && level > machine.feature_level()) {
+  if (level > machine.feature_level()) {
     machine::Command command{.body = machine::SetFeatureLevel{.level = level}};
     (void)co_await proposer_.propose(std::move(command), Clock::now() + kProposeTime);
   }

@@ -55,7 +55,6 @@ class Steward {
   bool is_alive(std::uint64_t id) const;
   bool is_silent_for(std::uint64_t id, std::chrono::milliseconds duration) const;
   void begin_leadership();
-  bool may_still_go_back(std::uint32_t level);
 
   boost::asio::any_io_executor executor_;
   const MemberSettings& settings_;
@@ -70,7 +69,6 @@ class Steward {
   Bell bell_;
   std::uint64_t led_term_ = 0;
   Moment led_since_ = {};
-  Moment all_are_new_since_ = {};          // no member runs an earlier program
   std::map<std::uint64_t, Moment> heard_;  // since this leadership began
   std::map<std::uint64_t, std::string> troubles_;
   Recollection logs_;
