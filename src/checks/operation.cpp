@@ -16,7 +16,7 @@ using OperationState = OperationNote::State;
 
 constexpr std::array kStatesOfOperation{"", "running", "waits", "stopped", "ended"};
 
-// A record of format 1 has no "state", which is then derived from its other keys.
+// A record of format 1, of release 0.2.0, has no "state", which is then derived from its other keys.
 OperationState state_of_record(const json::object& record) {
   if (record.empty()) return OperationState::kNone;
   const auto* const named = std::ranges::find(kStatesOfOperation, text_at(record, "state"));

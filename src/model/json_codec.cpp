@@ -1,7 +1,5 @@
 #include "model/json_codec.hpp"
 
-#include <algorithm>
-
 namespace matriarch::model::codec {
 
 std::string name_of_enumerator(std::string_view identifier) {
@@ -15,13 +13,8 @@ std::string name_of_enumerator(std::string_view identifier) {
 }
 
 const json::value* find(const json::object& object, std::string_view key) {
-  const auto* found = object.find(key);
-  if (found == object.end()) {
-    found = std::ranges::find_if(object, [&](const auto& entry) {
-      return std::ranges::equal(entry.key(), key, {}, {}, [](char letter) { return letter == '_' ? '-' : letter; });
-    });
-  }
-  return found == object.end() || found->value().is_null() ? nullptr : &found->value();
+  const json::value* found = object.if_contains(key);
+  return found == nullptr || found->is_null() ? nullptr : found;
 }
 
 }  // namespace matriarch::model::codec

@@ -29,7 +29,7 @@ concept Map = requires { typename T::mapped_type; };
 
 // kStartPrimary is "start-primary".
 std::string name_of_enumerator(std::string_view identifier);
-// Null also for a null. Earlier releases wrote some keys with dashes.
+// Null also for a null.
 const json::value* find(const json::object& object, std::string_view key);
 
 template <typename T>

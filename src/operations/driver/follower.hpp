@@ -1,6 +1,6 @@
 // The side of whoever asks for an operation: it submits it, passes the operator's requests on, and follows it.
 //
-// A command also drives it where no agent does: while it needs the command, and among Patroni or earlier releases.
+// A command also drives it where no agent does: while it needs the command, and among Patroni members.
 #pragma once
 
 #include "operations/driver/driver.hpp"

@@ -12,7 +12,7 @@ namespace {
 
 constexpr model::Milliseconds kHeldKeyLasts{10'000}, kBetweenRenewals{2'000};
 
-// The rules of earlier releases do not know a held member. The tags keep them from choosing it for anything.
+// Patroni does not know a held member. The tags keep it from choosing it for anything.
 json::object held_document(const model::Settings& settings, bool is_promoted) {
   return {{"api_url", settings.restapi.api_url()},
           {"state", model::kHeld},

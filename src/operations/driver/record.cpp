@@ -80,33 +80,15 @@ std::optional<Phase> phase_named(const std::string& name) {
   return decode<Position>({{"phase", name}}).phase;
 }
 
-// Format 1 has only the names of the present step, and of that at which it has turned back.
-void take_over_format_1(const json::object& record, Operation& operation) {
-  const bool goes_back = record.contains("turned_at");
+// Format 1, of release 0.2.0, has only the name of the present step. That says enough where the operation leaves a
+// whole cluster. The others have moved directories in a way that no step of today takes back.
+void read_format_1(const json::object& record, Operation& operation) {
+  if (table_of(operation).needs_everybody()) throw Failure("0.2.0 has begun it, and 0.4.0 is the last that can end it");
   operation.phase = phase_named(text_at(record, "step"));
-  operation.way = !goes_back ? Way::kForward : record.contains("newest") ? Way::kBackToKept : Way::kBack;
-  operation.state = record.contains("way_back")  ? State::kWaits
-                    : record.contains("stopped") ? State::kStopped
-                                                 : State::kRunning;
+  operation.state = record.contains("stopped") ? State::kStopped : State::kRunning;
   operation.id = text_at(record, "runner");
   operation.lease.driver = "a command on " + text_at(record, "host");
   operation.is_attached = true;
-  const Table& table = table_of(operation);
-  const Stage* furthest = table.find(Way::kForward, goes_back ? operation.turned_at : operation.phase);
-  const auto has_begun = [&](Phase phase) {
-    return furthest != nullptr && furthest >= table.find(Way::kForward, phase);
-  };
-  if (auto* restore = std::get_if<Restore>(&operation.kind)) {
-    restore->has_moved_data = has_begun(Phase::kRestore);
-    restore->may_be_promoted = has_begun(Phase::kEndRecovery);
-  } else if (auto* upgrade = std::get_if<MajorUpgrade>(&operation.kind)) {
-    upgrade->store_is_reset = has_begun(Phase::kReset);
-    upgrade->may_have_run = has_begun(Phase::kStartPrimary);
-    upgrade->has_served = has_begun(Phase::kStartStandbys);
-    upgrade->kept_is_given_up = has_begun(Phase::kEmptyKept);
-  } else if (auto* move = std::get_if<StoreMove>(&operation.kind)) {
-    move->may_be_closed = has_begun(Phase::kCross);
-  }
 }
 
 }  // namespace
@@ -135,7 +117,7 @@ std::string command_of(const Operation& operation) {
 }
 
 json::object write_record(const Operation& operation) {
-  // The command of an earlier release finds no step of that name, and says that it cannot go on.
+  // A reader of format 1 finds no step of that name, and stops.
   json::object record{{"format", kFormat}, {"kind", operation.name()}, {"step", "of a later version"}};
   Progress progress = static_cast<const Progress&>(operation);
   for_each_part(progress, [&](const auto& part) { add(record, encode(part)); });
@@ -153,7 +135,7 @@ std::optional<Operation> read_record(const json::object& record) {
     Operation operation(read_kind(record));
     for_each_part(operation, [&]<typename Part>(Part& part) { part = decode<Part>(record); });
     const json::value* format = record.if_contains("format");
-    if (format == nullptr) take_over_format_1(record, operation);
+    if (format == nullptr) read_format_1(record, operation);
     if (format != nullptr && *format != kFormat) throw Failure("no such format");
     if (operation.phase && table_of(operation).find(operation.way, operation.phase) == nullptr)
       throw Failure("no such phase");

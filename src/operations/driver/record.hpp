@@ -16,9 +16,9 @@ const json::object& record_in(const model::Cluster& cluster, Lane lane);
 std::pair<model::Ledger::Kind, model::Ledger> ledger_with(const model::Cluster& cluster, Lane lane,
                                                           const json::object& record);
 
-// The record, with the summary that `status` and earlier releases read (checks/operation.hpp).
+// The record, with the summary that `status` reads (checks/operation.hpp).
 json::object write_record(const Operation& operation);
-// Nothing for an empty record. One of format 1, when only commands drove, is read as attached. Throws Failure.
+// Nothing for an empty record. Throws Failure for one that this version cannot go on with.
 std::optional<Operation> read_record(const json::object& record);
 
 // The command that goes on with the operation, as "restore --finish".

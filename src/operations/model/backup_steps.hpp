@@ -32,7 +32,7 @@ struct ToolFile {
   std::string file;
   bool is_ours = false, has_stanza = false;
   std::int64_t revision = 0;
-  bool is_without_secrets = false;  // versions up to 0.4.0 do not tell
+  bool is_without_secrets = false;
 };
 BOOST_DESCRIBE_STRUCT(ToolFile, (), (file, is_ours, has_stanza, revision, is_without_secrets))
 
@@ -71,7 +71,7 @@ struct Survey {
   std::vector<std::uint32_t> foreign_timelines;
   std::vector<int> idle_repositories;
   std::string archived_at;
-  std::vector<Stretch> stretches = {};  // release 0.3.0 tells none
+  std::vector<Stretch> stretches = {};
   bool is_full = false;
   std::string successor = {};  // that another cluster has taken the repository over, in words
 };
@@ -132,15 +132,15 @@ BOOST_DESCRIBE_STRUCT(WrittenPlan, (),
 
 // Where a recovery is to lead.
 struct Aim : RecoveryTarget, PrimaryFacts {
-  std::optional<WrittenPlan> plan = {};  // release 0.2.0 had none
-  std::string directory = {};            // beside the cluster
+  std::optional<WrittenPlan> plan = {};
+  std::string directory = {};  // beside the cluster
   // Only for a restore in the cluster's place.
   std::string primary = {};
   std::int64_t began = 0;
   bool without_primary = false;
   // What the primary was restored from and has begun, so that the standbys can follow.
   std::string backup = {};
-  std::uint32_t new_timeline = 0;  // release 0.2.0 has not noted it
+  std::uint32_t new_timeline = 0;
 };
 BOOST_DESCRIBE_STRUCT(Aim, (RecoveryTarget, PrimaryFacts),
                       (plan, directory, primary, began, without_primary, backup, new_timeline))
@@ -153,9 +153,9 @@ BOOST_DESCRIBE_STRUCT(Planned, (), (plan, beyond))
 
 struct Reached {
   std::string backup, psql, last_commit;
-  std::string elsewhere = {}, stop = {};  // beside the cluster; the command of release 0.3.0 prints `stop`
+  std::string elsewhere = {};  // beside the cluster
 };
-BOOST_DESCRIBE_STRUCT(Reached, (), (backup, psql, last_commit, elsewhere, stop))
+BOOST_DESCRIBE_STRUCT(Reached, (), (backup, psql, last_commit, elsewhere))
 
 struct NewTimeline {
   Words warnings;

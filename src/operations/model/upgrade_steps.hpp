@@ -14,11 +14,10 @@ struct ServerFacts {
   std::string username, encoding, lc_collate, lc_ctype, wal_segsize, checksums, commit_timestamps;
   Texts tablespaces;
   Words slots, logical_slots;
-  std::string libraries, locks;  // only from release 0.2.0
 };
 BOOST_DESCRIBE_STRUCT(ServerFacts, (),
                       (edition, version, system_id, username, encoding, lc_collate, lc_ctype, wal_segsize, checksums,
-                       commit_timestamps, tablespaces, slots, logical_slots, libraries, locks))
+                       commit_timestamps, tablespaces, slots, logical_slots))
 
 // The databases with indexes that the new version reads differently, each with the names of the collations that change.
 using StaleIndexes = std::map<std::string, Words>;
@@ -70,11 +69,6 @@ struct NewData {
 };
 BOOST_DESCRIBE_STRUCT(NewData, (), (has_run))
 
-struct Leftovers {
-  std::string left_in;  // a directory with files of the site
-};
-BOOST_DESCRIBE_STRUCT(Leftovers, (), (left_in))
-
 struct Aftercare {
   Words damage, failures;
 };
@@ -95,7 +89,7 @@ inline constexpr Step<UpgradeOrder, Server> kUndoUpgrade{"undo-upgrade", Guard::
 inline constexpr Step<UpgradeOrder> kCopyFromPrimary{"copy-from-primary", Guard::kOnData};
 inline constexpr Step<UpgradeOrder, KeptData> kKeepUpgradedData{"keep-upgraded-data", Guard::kOnData};
 inline constexpr Step<UpgradeOrder> kArchiveOldWal{"archive-old-wal", Guard::kOfOperation};
-inline constexpr Step<UpgradeOrder, Leftovers> kRemoveOldData{"remove-old-data", Guard::kOfOperation};
+inline constexpr Step<UpgradeOrder> kRemoveOldData{"remove-old-data", Guard::kOfOperation};
 inline constexpr Step<UpgradeOrder, Aftercare> kRebuildConstraints{"rebuild-constraints", Guard::kOfOperation};
 inline constexpr Step<UpgradeOrder, Aftercare> kRebuildIndexes{"rebuild-indexes", Guard::kOfOperation};
 inline constexpr Step<UpgradeOrder> kAnalyzeRoughly{"analyze-roughly", Guard::kOfOperation};

@@ -173,25 +173,6 @@ class Aside {
   json::object note_;
 };
 
-// Release 0.2.0 renamed whole directories, and noted them in "places". The data directory has the empty name.
-void move_whole_directories_back(const Node& node, const std::string& suffix) {
-  const json::object places = read_json_file(node.work() / "places").as_object();
-  for (const auto& entry : places) {
-    const std::string place = text_at(places, entry.key());
-    if (!fs::exists(place + suffix)) continue;
-    remove_ours(place);
-    must(system::rename_durably(place + suffix, place));
-  }
-  for (const auto& [name, place] : places) {
-    if (name.empty()) continue;
-    const fs::path link = node.data() / std::string(name);
-    fs::remove(link);
-    fs::create_symlink(text_at(places, name), link);
-    must(system::sync_path(link.parent_path()));
-  }
-  fs::remove(node.work() / "places");
-}
-
 }  // namespace
 
 void require_room(const fs::path& place, std::uint64_t bytes) {
@@ -228,12 +209,10 @@ std::vector<fs::path> places_aside(const Node& node, const std::string& suffix) 
 }
 
 void move_aside(const Node& node, const std::string& suffix) {
-  if (fs::exists(node.work() / "places")) move_whole_directories_back(node, suffix);
   Aside(node, suffix).move_out();
 }
 
 void move_back(const Node& node, const std::string& suffix) {
-  if (fs::exists(node.work() / "places")) move_whole_directories_back(node, suffix);
   Aside(node, suffix).move_back();
 }
 

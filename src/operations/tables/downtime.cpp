@@ -136,7 +136,7 @@ Rows require_everybody() {
 }
 
 Rows try_servers(Whom whom, TrialOrder (*order)(const Turn&)) {
-  return ask(step::kTryServer, whom, order).where_known();
+  return ask(step::kTryServer, whom, order);
 }
 
 Rows forbid_failover() {
@@ -192,7 +192,6 @@ Rows keep_promoted_data(Whom whom) {
     return !turn.operation.without_primary && (turn.operation.way != Way::kBack || has_primary(turn.operation));
   };
   return ask(step::kKeepPromotedData, whom, [](const Turn& turn) { return KeepOrder{turn.operation.began}; })
-      .where_known()
       .then(tell)
       .when(follows_primary);
 }

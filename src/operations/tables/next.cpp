@@ -244,7 +244,7 @@ class Walk {
       if (row.is_change) operation_.news.answers[name] = {report.status, first_line(report.text)};
       if (row.spares_silent && report.outcome == Outcome::kUnderWay && !has(operation_.late, name))
         operation_.late.push_back(name);
-      if (report.outcome == Outcome::kFailed && !(row.spares_earlier && report.text == kLacksStep))
+      if (report.outcome == Outcome::kFailed)
         failures.push_back(name.empty() ? report.text : name + ": " + report.text);
     }
     if (!row.takes_failures) refuse_for(failures);

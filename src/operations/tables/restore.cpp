@@ -184,9 +184,7 @@ Rows start_all() {
   const auto had_primary = [](const Turn& turn) { return !turn.operation.without_primary; };
   return {ask(step::kRelease, kTheStandbys).sparing(), release_to_lead(kPrimaryOrAll).when(had_primary),
           ask(step::kRelease, kThePrimary).when(std::not_fn(had_primary)),
-          ask(step::kRemoveDiscarded, kThePrimary)
-              .where_known()
-              .or_warn("the restored files stay, and `doctor` names them: "),
+          ask(step::kRemoveDiscarded, kThePrimary).or_warn("the restored files stay, and `doctor` names them: "),
           await_streaming(kTheStandbys).when(had_primary)};
 }
 

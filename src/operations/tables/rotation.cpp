@@ -66,7 +66,7 @@ Words note_logins(Turn& turn) {
   logins.clear();
   for (const auto& [name, report] : turn.reports.by_member) {
     if (report.status != 200) {
-      silent[name] = report.status == kNotSupported ? "it runs Patroni or an earlier Matriarch" : answer_text(report);
+      silent[name] = report.status == kNotSupported ? "it runs Patroni" : answer_text(report);
       continue;
     }
     logins[name] = decode<std::map<std::string, UserOfMember>>(report.result);
@@ -282,7 +282,7 @@ json::object offer_to(const Turn& turn, const std::string& member, const std::st
   return {{"next", about(turn, member, user).next}, {"password", turn.operation.unwritten.passwords.at(user)}};
 }
 
-// The primary is asked first. If the command of an earlier release rotates at the same time, only the one that has
+// The primary is asked first. If another command rotates at the same time, only the one that has
 // reached every member gets on.
 Rows offer() {
   const auto to_primary = [](const Turn& turn, const std::string& member, const std::string& user) {

@@ -89,11 +89,6 @@ Rows Rows::or_warn(const std::string& before) && {
   return std::move(*this).otherwise([before](Turn& turn, const std::string& failure) { turn.warn(before + failure); });
 }
 
-Rows Rows::where_known() && {
-  rows.back().spares_earlier = true;
-  return std::move(*this);
-}
-
 Rows Rows::sparing() && {
   for (Row& row : rows) row.spares_silent = true;
   return std::move(*this);

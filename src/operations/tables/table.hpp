@@ -82,7 +82,7 @@ struct Row {
   Act take = {};
   OnFailure on_failure = {};
   std::size_t skips_on_failure = 0;
-  bool spares_silent = false, takes_failures = false, is_change = false, spares_earlier = false;
+  bool spares_silent = false, takes_failures = false, is_change = false;
 };
 
 // One row or several, as tables are written.
@@ -100,8 +100,6 @@ struct Rows {
   Rows or_warn(const std::string& before = {}) &&;
   // Members that are silent become `late`, and it goes on without them.
   Rows sparing() &&;
-  // Members of a release that lacks the step go on without it.
-  Rows where_known() &&;
   // Neither silence nor a failure of a member fails the row: its `then` finds them in the reports.
   Rows whatever_comes() &&;
   // The answers are shown by --json.

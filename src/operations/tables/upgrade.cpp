@@ -305,12 +305,7 @@ Rows update_extensions() {
 }
 
 Rows clean() {
-  return ask(step::kRemoveOldData, kAllButKept, upgrade_order).then([](Turn& turn) {
-    for (const auto& [name, done] : turn.results(step::kRemoveOldData)) {
-      if (!done.left_in.empty())
-        turn.say(fmt::format("    {}: the originals of the files that were copied stay in {}", name, done.left_in));
-    }
-  });
+  return ask(step::kRemoveOldData, kAllButKept, upgrade_order);
 }
 
 void let_operator_decide(Turn& turn) {

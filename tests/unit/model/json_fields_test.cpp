@@ -37,10 +37,9 @@ TEST(JsonCodec, AStructKeepsItsDefaultWhereAValueDoesNotFit) {
   EXPECT_EQ(boost::json::serialize(encode(crate)), R"({"owners":["a","b"]})");
 }
 
-TEST(JsonCodec, WhatIsWrittenIsReadBackAlsoWithDashesInItsKeys) {
+TEST(JsonCodec, WhatIsWrittenIsReadBack) {
   const Crate crate{"tools", 3, {"a"}, false};
   EXPECT_EQ(encode(decode<Crate>(encode(crate))), encode(crate));
-  EXPECT_EQ(decode<Crate>(boost::json::parse(R"({"item-count":3})")).item_count, 3);
 }
 
 }  // namespace

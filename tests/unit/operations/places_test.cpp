@@ -95,17 +95,5 @@ TEST_F(Places, AMoveThatIsRepeatedDoesNotPutTheRestoredDataOverTheCopy) {
   EXPECT_EQ(files(), before);
 }
 
-TEST_F(Places, WholeDirectoriesThatTheLastReleaseHasRenamedComeBack) {
-  const Files before = files();
-  const json::object places{{"", (root() / "data").native()},
-                            {"pg_wal", (root() / "wal").native()},
-                            {"pg_tblspc/16400", (root() / "fast").native()}};
-  for (const char* place : {"data", "wal", "fast"}) fs::rename(root() / place, (root() / place) += kSuffix);
-  std::ofstream(node().work() / "places") << places;
-  write_server("restored");
-  move_back(node(), kSuffix);
-  EXPECT_EQ(files(), before);
-}
-
 }  // namespace
 }  // namespace matriarch::operations

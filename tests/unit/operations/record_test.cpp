@@ -4,6 +4,7 @@
 
 #include <random>
 
+#include "checks/operation.hpp"
 #include "operations/tables/manual.hpp"
 #include "operations/tables/next.hpp"
 
@@ -110,20 +111,19 @@ TEST(Record, StaysSmallHoweverMuchIsSaid) {
   EXPECT_EQ(operation.said, 500);
 }
 
-TEST(Record, OfFormat1TellsWhatMayHaveHappenedByItsStep) {
-  const Operation early = read_text(upgrade_of_format_1(R"("step":"exchange")")),
-                  late = read_text(upgrade_of_format_1(R"("step":"start-primary")"));
-  const auto& upgrade = std::get<MajorUpgrade>(early.kind);
-  EXPECT_EQ(upgrade.old.lc_collate + upgrade.old.wal_segsize + upgrade.bin_dirs.at("a").at("new"), "C.UTF-816/17");
-  EXPECT_EQ(early.checkpoint, model::Lsn{0x3000028});
-  EXPECT_TRUE(needs_command(early)) << "its command may still run";
-  EXPECT_FALSE(upgrade.store_is_reset || upgrade.may_have_run);
-  EXPECT_TRUE(std::get<MajorUpgrade>(late.kind).may_have_run && !std::get<MajorUpgrade>(late.kind).has_served);
+TEST(Record, OfAnUpgradeInFormat1IsShownButNotResumed) {
+  const std::string text = upgrade_of_format_1(R"("step":"exchange","stopped":"b is silent")");
+  const checks::OperationNote note = checks::read_operation(json::parse(text).as_object());
+  EXPECT_EQ(note.state, checks::OperationNote::State::kStopped);
+  EXPECT_EQ(note.kind + ", " + note.kept_back + ", " + note.stopped, "upgrade-major, b, b is silent");
+  EXPECT_THAT([&] { read_text(text); },
+              testing::ThrowsMessage<Failure>(HasSubstr("0.4.0 is the last that can end it")));
+}
 
-  const Operation back = read_text(upgrade_of_format_1(R"("step":"","turned_at":"reset")"));
-  EXPECT_TRUE(back.way == Way::kBack && !back.phase && std::get<MajorUpgrade>(back.kind).store_is_reset);
-  const Operation to_kept = read_text(upgrade_of_format_1(R"("step":"keep","turned_at":"decide","newest":["a"])"));
-  EXPECT_TRUE(to_kept.way == Way::kBackToKept && to_kept.phase == Phase::kKeep);
+TEST(Record, OfARollingRestartInFormat1GoesOnByItsCommand) {
+  const Operation read = read_text(R"({"kind":"rolling-restart","step":"roll","stopped":"why","runner":"f00"})");
+  EXPECT_TRUE(read.id == "f00" && read.state == State::kStopped && read.phase == Phase::kRoll);
+  EXPECT_TRUE(needs_command(read));
 }
 
 TEST(Record, OfALaterVersionIsRefused) {

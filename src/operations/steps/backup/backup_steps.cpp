@@ -97,7 +97,7 @@ FROM pg_control_system())",
 
 PrimaryFacts flush_archive(const Node& node) {
   PrimaryFacts primary = describe_primary(node);
-  ask(node.login(), "SELECT txid_current()");  // the command of an earlier release does not ask for one
+  ask(node.login(), "SELECT txid_current()");  // only a later commit shows that the archive is complete up to now
   backup_tool(node)->flush_archive();
   return primary;
 }

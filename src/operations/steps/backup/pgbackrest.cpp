@@ -458,7 +458,6 @@ class PgBackRest final : public BackupTool {
     return tls;
   }
 
-  // A standby of release 0.2.0 shows its own certificate.
   Words options_for_standby(const json::object& lent) const {
     const model::TlsFiles& tls = member_tls();
     const fs::path authority = node_.run_directory / "lender.crt";
@@ -466,7 +465,7 @@ class PgBackRest final : public BackupTool {
     Words words{"--backup-standby",
                 "--pg2-host-type=tls",
                 fmt::format("--pg2-host-port={}", kLendingPort),
-                "--pg2-host-ca-file=" + (lent.contains("authority") ? authority.string() : tls.cafile),
+                "--pg2-host-ca-file=" + authority.string(),
                 "--pg2-host-cert-file=" + tls.certfile,
                 "--pg2-host-key-file=" + (tls.keyfile.empty() ? tls.certfile : tls.keyfile)};
     add_options(words, "pg2-", lent, {"host", "path", "port"});

@@ -86,18 +86,13 @@ Reached restore_beside(const Node& node, const Aim& aim) {
   }
   const std::vector<fs::path> elsewhere = made_elsewhere(node, home);
   reached.elsewhere = joined(Words(elsewhere.begin(), elsewhere.end()), ", ");
-  reached.stop = fmt::format("{} stop -D {}", model::quoted_shell_word((server.bin_dir / "pg_ctl").native()),
-                             model::quoted_shell_word(server.data.native()));
   return reached;
 }
 
 KeptData remove_beside(const Node& node, const Aim& aim) {
   const fs::path home = real_path(aim.directory);
   if (!fs::exists(home / kNoteOfBeside) || real_path(home / "data") == node.data())
-    throw Failure(
-        fmt::format("{} is not marked as a directory of `restore --beside`, and stays. One of version 0.3.0 is stopped "
-                    "with pg_ctl, and removed by hand",
-                    home.string()));
+    throw Failure(home.string() + " is not marked as a directory of `restore --beside`, and stays");
   remove_copy(node, home);
   std::error_code stays;
   fs::remove(home, stays);

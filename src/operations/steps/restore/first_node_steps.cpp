@@ -73,7 +73,7 @@ void fetch_once_more(Recovery& recovery, const fs::path& data) {
   for (const auto& [link, place] : links_of(data)) {
     const auto is_it = [&place = place](const std::string& path) { return real_path(path) == place; };
     if (std::ranges::any_of(plan.backup.tablespaces, is_it)) continue;
-    // An attempt of release 0.3.0 has not looked whose files are there.
+    // Without the mark nobody has looked whose files are there.
     for (const fs::path& directory : directories_of_version(place, plan.version)) {
       if (fs::exists(data / kTablespacesWereFree)) remove_ours(directory);
     }

@@ -77,24 +77,23 @@ void undo_restore(const Node& node, const Aim& aim) {
   move_back(node, suffix_in(aim));
 }
 
-// After a kill the server may be gone, or on its way to the end again. Release 0.2.0 had no plan, and another end.
-void come_to_the_end(const Node& node, Recovery& recovery, const Aim& aim) {
+// After a kill the server may be gone, or on its way to the end again.
+void come_to_the_end(const Node& node, Recovery& recovery) {
   PrivateServer server = server_in_place(node);
-  if (aim.plan && recovery.is_at_end(server)) return;
+  if (recovery.is_at_end(server)) return;
   server.stop();
-  if (!aim.plan && !has_been_promoted(server)) recovery.fetch_in_place();
   recovery.replay(server, true);
 }
 
 void measure_end(const Node& node, const Aim& aim) {
   Recovery recovery(node, aim);
-  come_to_the_end(node, recovery, aim);
+  come_to_the_end(node, recovery);
 }
 
 NewTimeline end_recovery(const Node& node, const Aim& aim) {
   PrivateServer server = server_in_place(node);
   Recovery recovery(node, aim);
-  come_to_the_end(node, recovery, aim);
+  come_to_the_end(node, recovery);
   const Words warnings = recovery.finish(server, {.serves_cluster = true, .expiries = aim.expiries});
   server.stop();
   // The standbys find the new timeline sooner by this. What fails is left to the archiver, which `status` watches.
@@ -132,8 +131,7 @@ void restore_standby(const Node& node, const Aim& aim) {
     return;
   }
   restore_own_data(node, *tool, {.label = aim.backup});
-  if (aim.new_timeline != 0)
-    put_on_timeline(node, *tool, await_new_timeline(*tool, aim), aim.backup, {aim.new_timeline});
+  put_on_timeline(node, *tool, await_new_timeline(*tool, aim), aim.backup, {aim.new_timeline});
 }
 
 // So that a restore which went too far back can be followed by one to any later time.

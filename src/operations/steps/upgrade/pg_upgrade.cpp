@@ -182,9 +182,8 @@ void prove_that_nothing_wrote(const Upgrade& upgrade, const UpgradeOrder& stoppe
                            new_end = control_of(upgrade.new_bin, new_data);
   if (old_end.cluster_state != "shut down" || new_end.cluster_state != "shut down")
     throw Failure("a server of pg_upgrade has not stopped cleanly: try again");
-  // The stop of an earlier release has not noted them. Each transaction that writes also shows in the WAL.
   const std::string before = stopped.counters, after = counters_of(upgrade.old_bin, stand_in);
-  if (!before.empty() && before != after)
+  if (before != after)
     throw Failure(
         fmt::format("something has written to the old cluster while pg_upgrade ran ({}; then {}). Look for a "
                     "library that writes by itself, and take it out for the upgrade",

@@ -69,9 +69,8 @@ void await_own_server(const Node& node) {
 // REQUIRES: the repository has not been told of the new system, for then it refuses the old.
 void archive_old_wal(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
-  const auto former = former_data_and_wal(upgrade);
-  if (!former) return;
-  const fs::path &data = former->first, &wal = former->second;
+  const fs::path data = upgrade.former_data(), wal = upgrade.former_wal();
+  if (!fs::exists(data)) return;
   const auto files = unarchived_files(wal, order.checkpoint, upgrade.wal_segment_size());
   if (files.empty()) return;
   const fs::path stand_in = upgrade.with_old_control_file(data);
@@ -132,14 +131,13 @@ void require_file_of_each_relation(const Node& node) {
 }
 
 // The relations are not checked on the way back to the standby that was kept, for that one has the old data.
-Leftovers remove_old_data(const Node& node, const UpgradeOrder& order) {
+void remove_old_data(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
-  if (major_version_in(node.data()) != upgrade.to) return {};
+  if (major_version_in(node.data()) != upgrade.to) return;
   if (is_exchange_begun(upgrade) && !order.goes_back) require_file_of_each_relation(node);
   if (!order.goes_back) must(host::take_off_list(node.data(), upgrade.from));
-  const auto left = remove_former_data(upgrade);
+  remove_former_data(upgrade);
   remove_notes_of_upgrade(node);
-  return {left.value_or("")};
 }
 
 }  // namespace

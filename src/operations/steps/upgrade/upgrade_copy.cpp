@@ -82,7 +82,7 @@ void move_copy_in(const Upgrade& upgrade, const Texts& places, const fs::path& c
   }
   fs::remove(copy / "standby.signal");  // the source may be a standby
   must(system::write_atomically(data / "standby.signal", ""));
-  // An earlier release has emptied the whole directory: then the primary's configuration is better than none.
+  // The member has lost its whole directory: then the primary's configuration is better than none.
   if (!fs::exists(data / "postgresql.auto.conf")) {
     move_entries(copy, data, [&](const fs::path& entry) {
       return !is_server_state(entry.filename().native()) && !fs::exists(fs::symlink_status(data / entry.filename()));

@@ -12,33 +12,6 @@ fs::path moving_data(const Upgrade& upgrade) {
   return upgrade.node.work() / "moving";
 }
 
-// Earlier releases exchanged whole directories: this is the old data directory, with the site's files.
-fs::path whole_old_directory(const Upgrade& upgrade) {
-  return upgrade.node.work() / "old";
-}
-
-void exchange_whole_directories_back(const Upgrade& upgrade) {
-  const fs::path data = upgrade.node.data();
-  if (!fs::exists(whole_old_directory(upgrade))) return;
-  if (fs::exists(data)) must(system::rename_durably(data, upgrade.new_data()));
-  must(system::rename_durably(whole_old_directory(upgrade), data));
-}
-
-// Clears the whole old directory that an earlier release has left. That release copied only some of the site's files:
-// the others move now, and the originals of the copies stay. Returns where.
-std::optional<fs::path> remove_from_whole_old_directory(const Upgrade& upgrade) {
-  const fs::path old = whole_old_directory(upgrade), data = upgrade.node.data();
-  if (!fs::exists(old)) return std::nullopt;
-  remove_server_state(old);
-  move_entries(old, data, [&](const fs::path& entry) {
-    return !is_server_state(entry.filename().native()) && mounts_below(entry).empty() &&
-           !fs::exists(fs::symlink_status(data / entry.filename()));
-  });
-  fs::path left = fs::path(data) += ".before-upgrade-to-" + upgrade.to;
-  must(system::rename_durably(old, left));
-  return left;
-}
-
 void move_wal_files(const fs::path& from, const fs::path& to) {
   if (!fs::exists(from)) return;
   if (!fs::exists(to)) fs::create_directory(to, from);
@@ -46,8 +19,6 @@ void move_wal_files(const fs::path& from, const fs::path& to) {
 }
 
 void remove_new_directories(const Upgrade& upgrade) {
-  // An earlier release has put that WAL elsewhere.
-  if (fs::is_symlink(upgrade.new_data() / "pg_wal")) remove_ours(real_path(upgrade.new_data() / "pg_wal"));
   remove_ours(upgrade.new_wal());
   remove_ours(upgrade.new_data());
   for (const char* note : {"untouched", "catalogs", "old-control"}) remove_ours(upgrade.node.work() / note);
@@ -78,7 +49,7 @@ void require_free_places(const Upgrade& upgrade) {
 
 void try_places(const Upgrade& upgrade, const fs::path& scratch) {
   const fs::path data = upgrade.node.data();
-  for (const fs::path& left : {upgrade.former_data(), moving_data(upgrade), whole_old_directory(upgrade)}) {
+  for (const fs::path& left : {upgrade.former_data(), moving_data(upgrade)}) {
     if (fs::exists(left)) throw Failure(left.string() + " is left of another upgrade: remove it");
   }
   require_free_places(upgrade);
@@ -115,7 +86,6 @@ void move_state_in(const Node& node, const fs::path& data) {
 }
 
 void exchange_data(const Upgrade& upgrade) {
-  exchange_whole_directories_back(upgrade);
   const fs::path data = upgrade.node.data(), moving = moving_data(upgrade);
   if (!fs::exists(upgrade.former_data())) {
     if (major_version_in(upgrade.new_data()) != upgrade.to) throw Failure("this member has no new data");
@@ -129,24 +99,20 @@ void exchange_data(const Upgrade& upgrade) {
 }
 
 bool is_exchange_begun(const Upgrade& upgrade) {
-  return fs::exists(upgrade.former_data()) || fs::exists(moving_data(upgrade)) ||
-         fs::exists(whole_old_directory(upgrade));
+  return fs::exists(upgrade.former_data()) || fs::exists(moving_data(upgrade));
 }
 
-bool new_server_has_run(const Upgrade& upgrade, std::optional<model::Lsn> after_upgrade) {
+bool new_server_has_run(const Upgrade& upgrade, model::Lsn after_upgrade) {
   const fs::path data = upgrade.node.data();
   // Without the old state beside it, new data can only be that of an upgrade which has been completed.
-  if (!fs::exists(upgrade.former_data()) && !fs::exists(whole_old_directory(upgrade)))
-    return major_version_in(data) == upgrade.to;
+  if (!fs::exists(upgrade.former_data())) return major_version_in(data) == upgrade.to;
   if (!fs::exists(data / "global/pg_control")) return false;  // on its way in or out
   if (server_runs(upgrade.new_bin, data)) return true;
   const model::ControlData control = control_of(upgrade.new_bin, data);
-  return control.cluster_state != "shut down" ||
-         (after_upgrade ? control.checkpoint_lsn != *after_upgrade : control.checkpoint_timeline.value != 1);
+  return control.cluster_state != "shut down" || control.checkpoint_lsn != after_upgrade;
 }
 
 void exchange_back(const Upgrade& upgrade) {
-  exchange_whole_directories_back(upgrade);
   const fs::path data = upgrade.node.data(), moving = moving_data(upgrade);
   if (fs::exists(upgrade.former_data())) {
     move_wal_files(data / "pg_wal", upgrade.new_data() / "pg_wal");
@@ -173,21 +139,14 @@ void discard_new_data(const Upgrade& upgrade) {
     must(system::rename_durably(data / "global/pg_control.old", data / "global/pg_control"));
 }
 
-std::optional<std::pair<fs::path, fs::path>> former_data_and_wal(const Upgrade& upgrade) {
-  if (fs::exists(upgrade.former_data())) return std::pair(upgrade.former_data(), upgrade.former_wal());
-  const fs::path old = whole_old_directory(upgrade);
-  if (fs::exists(old)) return std::pair(old, old / "pg_wal");
-  return std::nullopt;
-}
-
-std::optional<fs::path> remove_former_data(const Upgrade& upgrade) {
-  if (const auto former = former_data_and_wal(upgrade)) {
-    for (const fs::path& directory : upgrade.in_tablespaces(former->first, upgrade.from)) remove_ours(directory);
+void remove_former_data(const Upgrade& upgrade) {
+  if (fs::exists(upgrade.former_data())) {
+    for (const fs::path& directory : upgrade.in_tablespaces(upgrade.former_data(), upgrade.from))
+      remove_ours(directory);
   }
   remove_new_directories(upgrade);
   remove_ours(upgrade.former_wal());
   remove_ours(upgrade.former_data());
-  return remove_from_whole_old_directory(upgrade);
 }
 
 void remove_notes_of_upgrade(const Node& node) {

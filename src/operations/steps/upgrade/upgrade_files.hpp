@@ -20,18 +20,16 @@ void move_state_in(const Node& node, const fs::path& data);
 
 void exchange_data(const Upgrade& upgrade);
 // Judged by the new control file, which any start changes that gets as far as the data. `after_upgrade` is its
-// checkpoint after pg_upgrade; nothing if an earlier release has made it, which starts a new server only as a standby.
-bool new_server_has_run(const Upgrade& upgrade, std::optional<model::Lsn> after_upgrade);
+// checkpoint after pg_upgrade.
+bool new_server_has_run(const Upgrade& upgrade, model::Lsn after_upgrade);
 bool is_exchange_begun(const Upgrade& upgrade);
 // REQUIRES for both: the new server has never run. Then the old data is as it was.
 void exchange_back(const Upgrade& upgrade);
 void discard_new_data(const Upgrade& upgrade);
 
-// Removes the old catalogs, WAL and links to the tables. Returns where files are left that are not PostgreSQL's.
-std::optional<fs::path> remove_former_data(const Upgrade& upgrade);
+// Removes the old catalogs, WAL and links to the tables.
+void remove_former_data(const Upgrade& upgrade);
 // Removes the notes in the work directory, and the directory too if it is empty then.
 void remove_notes_of_upgrade(const Node& node);
-// The old state and its WAL after the exchange; nothing: they are gone.
-std::optional<std::pair<fs::path, fs::path>> former_data_and_wal(const Upgrade& upgrade);
 
 }  // namespace matriarch::operations

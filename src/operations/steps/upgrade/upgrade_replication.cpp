@@ -253,8 +253,7 @@ void drain_and_stop(const Upgrade& upgrade, const Words& members) {
 
 std::string objection_to_drain(const Upgrade& upgrade) {
   const json::object note = read_note_of_drain(upgrade);
-  // An upgrade that an earlier release has begun was refused if there was anything to drain.
-  if (note.empty()) return !upgrade.old.edition.empty() ? "the primary was stopped by somebody else: try again" : "";
+  if (note.empty()) return "the primary was stopped by somebody else: try again";
   if (!note.contains("last_xid")) return text_at(note, "objection");
   const std::uint64_t next = std::stoull(text_at(note, "last_xid")) + 1;
   if (control_lines(upgrade.old_bin, upgrade.node.data()).at("Latest checkpoint's NextXID") !=

@@ -27,20 +27,9 @@ void sync_file_systems(const fs::path& data) {
   }
 }
 
-// Release 0.2.0 has not noted it.
-std::optional<model::Lsn> new_checkpoint_in(const UpgradeOrder& order) {
-  return order.new_checkpoint.known() ? std::optional(order.new_checkpoint) : std::nullopt;
-}
-
-// The settings for the new server, as prepare() has noted them while the old one still ran. An earlier release has put
-// the two that it needed into the record instead.
+// The settings for the new server, as prepare() has noted them while the old one still ran.
 Texts settings_noted_for(const Upgrade& upgrade) {
-  const fs::path note = upgrade.node.work() / "settings";
-  if (fs::exists(note)) return json::value_to<Texts>(read_json_file(note));
-  Texts settings = silence_of(upgrade.to);
-  settings.insert(
-      {{"shared_preload_libraries", upgrade.old.libraries}, {"max_locks_per_transaction", upgrade.old.locks}});
-  return settings;
+  return json::value_to<Texts>(read_json_file(upgrade.node.work() / "settings"));
 }
 
 // The file "untouched" marks the new cluster as empty, until pg_upgrade begins.
@@ -147,14 +136,14 @@ void exchange(const Node& node, const UpgradeOrder& order) {
 }
 
 NewData look_at_new_data(const Node& node, const UpgradeOrder& order) {
-  return {new_server_has_run(Upgrade(node, order), new_checkpoint_in(order))};
+  return {new_server_has_run(Upgrade(node, order), order.new_checkpoint)};
 }
 
 // The old server still runs if it was never stopped.
 Server undo(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   if (is_exchange_begun(upgrade)) {
-    if (!is_held(node.settings) || new_server_has_run(upgrade, new_checkpoint_in(order)))
+    if (!is_held(node.settings) || new_server_has_run(upgrade, order.new_checkpoint))
       throw Failure("the new server may have run here: the old data is of no use");
     exchange_back(upgrade);
   }
