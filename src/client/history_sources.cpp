@@ -27,7 +27,7 @@ boost::json::object remembered_members(Client& client, const HistorySources& sou
   const std::string url = client.asks_member() ? client.api_url() : client.settings().restapi.api_url();
   const auto answer = client.call({.api_url = url, .endpoint = "matriarch/history/members", .timeout = kProbe});
   const auto members = object_if_ok(answer);
-  // Patroni and earlier versions answer any path with their status.
+  // Patroni answers any path with its status.
   return members && !members->contains("patroni") ? *members : boost::json::object();
 }
 

@@ -105,27 +105,20 @@ HbaLines RouterAccess::widened_lines(const std::vector<HbaRule>& rules) const {
   return lines;
 }
 
-// The first edition asks for each user in the database that this user wants.
 HbaVerdict RouterAccess::own_login(const std::vector<HbaRule>& rules) const {
   if (!router_.is_pooler()) return {};
-  std::set<std::string> databases{kPoolers};
-  if (router_.is_first_edition()) databases = names_in_field(rules, &HbaRule::databases);
   HbaLogin login = origin_;
   login.user = router_.role();
   login.groups = std::vector<std::string>{kPoolers};
-  HbaVerdict worst;
-  for (const std::string& database : databases) {
-    login.database = database == kAnyOtherName ? "postgres" : database;
-    if (HbaVerdict verdict = judge_login(rules, login); verdict.kind > worst.kind) worst = std::move(verdict);
-  }
-  return worst;
+  login.database = kPoolers;
+  return judge_login(rules, login);
 }
 
 std::string RouterAccess::line_for_own_login() const {
   const bool is_six = source().contains(':');
   const bool is_four = source().find_first_not_of("0123456789.") == std::string::npos;
-  return fmt::format("{} {} +{} {}{} scram-sha-256", origin_.may_use_tls ? "hostssl" : "host",
-                     router_.is_first_edition() ? "all" : kPoolers, kPoolers, source(),
+  return fmt::format("{} {} +{} {}{} scram-sha-256", origin_.may_use_tls ? "hostssl" : "host", kPoolers, kPoolers,
+                     source(),
                      is_six    ? "/128"
                      : is_four ? "/32"
                                : "");

@@ -94,7 +94,6 @@ void enter_router(boost::json::object& dynamic, const std::string& name, boost::
   merge_patch(dynamic, patch);
 }
 
-// Version 0.3.0 passes over an entry without a port.
 boost::json::object entry_of(const Router& router) {
   boost::json::object entry{{"program", to_text(router.kind)}, {"host", router.address.host}};
   if (router.kind != RouterKind::kDirect) entry["port"] = router.address.port;

@@ -21,7 +21,7 @@ enum class PoolMode { kSession, kTransaction };
 std::string_view to_text(PoolMode pool);  // as `--pool` and PgBouncer take it
 std::optional<PoolMode> parse_pool_mode(std::string_view text);
 
-// Of a router's files and units. Version 0.3.0 wrote the first, and 0.4.0 the second.
+// Of a router's files and units. Release 0.3.0 stored the first, without a number, and 0.4.0 the second.
 inline constexpr int kRouterEdition = 3;
 // The role that each PgBouncer's own is a member of, and the database in which they read the users.
 inline constexpr const char* kPoolers = "matriarch_pgbouncer";
@@ -50,7 +50,6 @@ struct Router {
 
   bool is_pooler() const { return kind == RouterKind::kPgbouncer; }
   bool pools_transactions() const { return is_pooler() && pool == PoolMode::kTransaction; }
-  bool is_first_edition() const { return edition < 2; }
   // Earlier editions admit every address.
   bool follows_hba() const { return edition >= 3; }
   bool is_only_for_its_host() const { return is_loopback(listen); }

@@ -16,7 +16,7 @@ void Followers::heard(std::string_view router, std::string_view users, const mod
                       model::Instant now) {
   follow_list(dynamic, now);
   if (const auto listed = last_words_.find(router); listed != last_words_.end())
-    listed->second = {now, !users.empty(), users == "stale", users == "closed"};
+    listed->second = {now, users == "stale", users == "closed"};
 }
 
 boost::json::array Followers::probe(const model::DynamicSettings& dynamic, model::Instant now) {
@@ -29,11 +29,6 @@ boost::json::array Followers::probe(const model::DynamicSettings& dynamic, model
     if (now >= word.at + kLongestSilence) {
       findings.push_back(boost::json::object{
           {"says", fmt::format("does not hear from the follower of {}, which may miss the next primary", router)}});
-    } else if (listed.is_pooler() && !listed.is_first_edition() && !word.reads_users) {
-      // `route` of 0.3.0 leaves an entry of the list as it is.
-      findings.push_back(boost::json::object{
-          {"says", fmt::format("hears that an earlier version has set {} up again", router)},
-          {"next", "on the router's host, with this version's package: {matriarch} route pgbouncer"}});
     } else if (word.lacks_users) {
       findings.push_back(boost::json::object{
           {"says",

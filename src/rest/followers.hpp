@@ -25,7 +25,7 @@ class Followers {
 
   struct LastWord {
     model::Instant at;
-    bool reads_users = true, lacks_users = false, lacks_addresses = false;
+    bool lacks_users = false, lacks_addresses = false;
   };
   std::map<std::string, LastWord, std::less<>> last_words_;
 };

@@ -269,29 +269,6 @@ def test_a_restart_waits_for_no_client(cluster, gate):
     wait_for(cluster)
 
 
-def test_status_names_the_command_that_renews_a_router_of_the_first_edition(cluster, gate):
-    """What 0.3.0 has left in the list and in each database."""
-    primary = cluster.settle()
-    cluster.type("matriarch edit-config --force -s matriarch.routers.app-pgbouncer.edition=null")
-    primary.type("runuser -u postgres -- psql fresh", """CREATE SCHEMA matriarch_pgbouncer; GRANT CONNECT ON DATABASE fresh TO matriarch_pgbouncer;
-        CREATE FUNCTION matriarch_pgbouncer.login(name) RETURNS name LANGUAGE sql AS 'SELECT $1';""")
-    wait_for(cluster, "router_outdated")
-    assert follow_advice(cluster, "router_outdated") == "on app: matriarch route pgbouncer"
-    route(gate, cluster, "pgbouncer")
-    assert "matriarch" not in primary.type("cd / && runuser -u postgres -- pg_dump --create fresh", quiet=True)
-    wait_for(cluster)
-
-
-def test_status_names_a_router_that_an_earlier_version_has_set_up_again(cluster, gate):
-    """That leaves the entry in the list as it is, and gives the follower no users to read."""
-    assert f"{POOLER}-follower.service does not start" in gate.type("/var/lib/dpkg/info/matriarch.prerm upgrade 0.3.0 2>&1")
-    gate.change(f"/etc/systemd/system/{POOLER}-follower.service", (r' --hba \S+', ""), (r' "?--users.*', ""))
-    gate.type(f"systemctl daemon-reload && systemctl restart {POOLER}-follower")
-    until(lambda: "earlier version" in causes(cluster).get("router_not_followed", ""), 20, lambda: causes(cluster))
-    route(gate, cluster, "pgbouncer")
-    wait_for(cluster)
-
-
 def test_the_follower_alone_is_refused_where_it_could_end_nothing(cluster, gate):
     """Without the kernel's support, ss ends nothing and exits with 0."""
     gate.type("mount --bind /bin/true $(command -v ss)")

@@ -11,7 +11,7 @@ namespace {
 Findings routers_outdated(const Look& look) {
   Findings findings;
   for (const model::Router& router : model::routers_in(look.dynamic.document)) {
-    if (router.follows_hba() || (router.kind == model::RouterKind::kDirect && !router.is_first_edition())) continue;
+    if (router.follows_hba() || router.kind == model::RouterKind::kDirect) continue;
     findings.push_back(
         {.text = fmt::format("{} was set up by an earlier version, and does not apply pg_hba to its clients",
                              router.title()),

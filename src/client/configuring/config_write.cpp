@@ -39,7 +39,7 @@ void warn_of_doubts(Client& client, const model::Cluster& cluster, const json::o
   }
 }
 
-// Patroni and earlier versions ignore `replaces`. With them only the read before the PUT guards against a concurrent
+// Patroni ignores `replaces`. With it only the read before the PUT guards against a concurrent
 // change.
 void write_through_member(Client& client, const std::string& cluster_name, const json::object& old,
                           const json::object& wanted) {

@@ -98,9 +98,7 @@ ConfigVersions fetch_versions(Context& context, const client::HistorySources& so
     if (!*answer) fmt::print(context.streams().err, "Warning: {} does not answer: {}\n", name, describe(*answer));
     std::ranges::move(versions_told(*answer++, name.text), std::back_inserter(seen));
   }
-  if (seen.empty())
-    throw Failure{
-        "no member tells a history of the configuration. Patroni and earlier versions of Matriarch keep none"};
+  if (seen.empty()) throw Failure{"no member tells a history of the configuration. Patroni keeps none"};
   return merge_versions(std::move(seen));
 }
 

@@ -20,7 +20,6 @@ namespace {
 constexpr std::chrono::seconds kPatienceWithExamination{20};
 
 std::string why_not_examined(const CallResult& answer) {
-  if (answer && answer->status == 501) return "runs an earlier version of Matriarch";
   if (answer && answer->status == 401) return "wants the API's login: run doctor as root or postgres on a node";
   return "could not be examined: " + describe(answer);
 }

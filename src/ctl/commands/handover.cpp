@@ -256,7 +256,7 @@ int show_answer(Context& context, Tally& tally, const std::string& cluster_name,
   }
   fmt::print(context.out(), "{} {}, details: {}, {}\n", order.title(), unknown ? "result unknown" : "failed", answer.status, answer.body);
   if (order.make_synchronous && refusal == model::ApiRefusal::kNotSynchronous) {
-    context.out() << "The leader runs Patroni or an earlier Matriarch, which cannot do that: choose a synchronous standby, or raise synchronous_node_count first\n";
+    context.out() << "The leader runs Patroni, which cannot do that: choose a synchronous standby, or raise synchronous_node_count first\n";
   }
   return unknown ? 4 : 1;
 }

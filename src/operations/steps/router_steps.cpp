@@ -154,9 +154,6 @@ struct PoolerLogins {
 
   // A renewal leaves the console's login in the database. It must stay that of the members' files.
   bool mend_console() const;
-
-  // What the auth_query of version 0.3.0 has called.
-  bool drop_old_function(const std::string& database) const;
 };
 
 bool make_function(const PoolerLogins& logins) {
@@ -246,21 +243,6 @@ bool PoolerLogins::mend_console() const {
   return true;
 }
 
-// Nothing is dropped if anything else is in the schema.
-bool PoolerLogins::drop_old_function(const std::string& database) const {
-  Session session(node.login(database));
-  const auto found = session.ask(R"(SET search_path = pg_catalog;
-SELECT FROM pg_namespace n JOIN pg_roles owner ON owner.oid = nspowner WHERE nspname = 'matriarch_pgbouncer' AND rolsuper
-  AND ARRAY(SELECT objid FROM pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = n.oid)
-    = ARRAY[to_regprocedure('matriarch_pgbouncer.login(name)')::oid])");
-  if (found.empty() || only_looks) return !found.empty();
-  if (has_role(session, model::kPoolers) && database != model::kPoolers)
-    session.ask("REVOKE CONNECT ON DATABASE " + session.connection().identifier(database) +
-                " FROM matriarch_pgbouncer");
-  session.ask("DROP FUNCTION matriarch_pgbouncer.login(name); DROP SCHEMA matriarch_pgbouncer");
-  return true;
-}
-
 // ---- the steps ----
 
 // The command of version 0.4.0 names only the host.
@@ -276,7 +258,7 @@ json::object describe_for_routers(const Node& node, const json::object& /*argume
 
 // On the primary.
 json::object admit_pooler(const Node& node, const json::object& arguments) {
-  if (arguments.contains("in_each_database")) throw Failure("this command is of version 0.3.0: upgrade its package");
+  if (arguments.contains("in_each_database")) throw Failure("this command is older than 0.4.0: upgrade its package");
   const model::Settings& settings = node.settings;
   const PoolerLogins logins{node, model::flag_at(arguments, "only_looks")};
   const std::string role = role_in(arguments);
@@ -310,14 +292,9 @@ json::object dismiss_pooler(const Node& node, const json::object& arguments) {
   return {{"changed", logins.drop_unused_database() || had_role}};
 }
 
-// On the primary, when no pooler of the first edition is left.
-json::object tidy_after_poolers(const Node& node, const json::object& arguments) {
-  const PoolerLogins logins{node, model::flag_at(arguments, "only_looks")};
-  json::array tidied;
-  for (const std::string& database : node.databases()) {
-    if (logins.drop_old_function(database)) tidied.emplace_back(database);
-  }
-  return {{"databases", std::move(tidied)}};
+// `route pgbouncer` of 0.4.0 ends with this question, and fails without an answer.
+json::object tidy_after_poolers(const Node& /*node*/, const json::object& /*arguments*/) {
+  return {{"databases", json::array()}};
 }
 
 json::object list_pooler(const Node& node, const json::object& arguments) {

@@ -228,7 +228,7 @@ asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings
   }
   if (!paused.empty())
     look.probed.fail("router_paused", fmt::format("gets no clients from {}: {} is paused", title, paused), {next});
-  if (paused.empty() && !router.is_first_edition()) judge_own_pool(pools, router, look.probed);
+  if (paused.empty()) judge_own_pool(pools, router, look.probed);
   co_return look;
 }
 
@@ -237,8 +237,7 @@ asio::awaitable<RouterLook> look_at_proxy(std::string primary, model::Router rou
   RouterLook look;
   // The page comes first: it would count the other request as a client.
   std::string request = "GET / HTTP/1.0\r\n\r\n";
-  model::Result<std::string> page;
-  if (!router.is_first_edition()) page = co_await ask_port(router.address, request);
+  const model::Result<std::string> page = co_await ask_port(router.address, request);
   request = model::kHarmlessRequest;
   const bool admits_us = page.value_or("").find(R"("admitted":0)") == std::string::npos;
   auto of_server = page;
@@ -247,7 +246,7 @@ asio::awaitable<RouterLook> look_at_proxy(std::string primary, model::Router rou
     look.probed.fail("router_astray", fmt::format("cannot reach {}: {}", router.title(), of_server.error()));
   if (of_server && of_server->empty())
     look.probed.fail("router_astray", fmt::format("is the primary, but {} leads to no server", router.title()));
-  if (!of_server || router.is_first_edition()) co_return look;
+  if (!of_server) co_return look;
 
   const auto writing = port_of_proxy(page.value_or(""), "primary", router.address.port);
   const auto reading = port_of_proxy(page.value_or(""), "standbys", router.address.port + 1);

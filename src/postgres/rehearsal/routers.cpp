@@ -78,7 +78,7 @@ void judge_access(const ServerAccess& server, const model::Router& router, const
                 fmt::format("runs without the library that guards the transaction pool of {}", router.title()));
   }
   const model::HbaVerdict login = access.own_login(server.rules);
-  if (login.kind != model::HbaVerdict::kRefused || router.is_first_edition()) return;
+  if (login.kind != model::HbaVerdict::kRefused) return;
   probed.fail("router_shut_out",
               fmt::format("keeps {} from reading the users: {}", router.title(), model::without_secrets(login.why)),
               model::NextStep::command(fmt::format("{{matriarch}} hba add --first '{}'", access.line_for_own_login())));

@@ -303,14 +303,6 @@ bool PoolerSetup::unlist(const model::HostPort& address) const {
   return change_lists(*this, {{"address", address.host}, {"port", address.port}, {"remove", true}}, "take it out of");
 }
 
-void PoolerSetup::drop_old_functions() const {
-  const json::object tidied =
-      members.run_on(members.primary, "tidy-after-poolers", {{"only_looks", changes.is_dry_run()}});
-  const auto databases = json::value_to<Words>(tidied.at("databases"));
-  if (!databases.empty())
-    changes.note(fmt::format("drop the schema {} in {}", model::kPoolers, fmt::join(databases, ", ")));
-}
-
 void PoolerSetup::drop_login(const model::Router& router) const {
   if (!members.api_urls.contains(members.primary)) {
     return members.client.warn("the primary runs Patroni, so its role stays: DROP ROLE \"{}\"", router.role());

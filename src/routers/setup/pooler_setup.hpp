@@ -27,8 +27,6 @@ struct PoolerSetup {
   // False: a member is down, and still has it.
   bool unlist(const model::HostPort& address) const;
   void drop_login(const model::Router& router) const;
-  // What poolers of the first edition needed in the users' databases. REQUIRES: none is left.
-  void drop_old_functions() const;
 };
 
 // As its follower has last seen them; 0: it has not.

@@ -305,8 +305,6 @@ std::pair<std::string, std::string> route_by_service(Client& client, const Route
       client.warn("{}", why);
   }
   start_and_list(pooler, options, is_guarded, service, is_listed ? std::optional(before) : std::nullopt, router);
-  const auto needs_old_functions = [](const Router& other) { return other.is_pooler() && other.is_first_edition(); };
-  if (router.is_pooler() && std::ranges::none_of(others, needs_old_functions)) pooler.drop_old_functions();
   return way_through(client, cluster, router);
 }
 

@@ -56,7 +56,7 @@ TEST(RouterAccess, AnAcceptedLineExcusesNoOther) {
 }
 
 TEST(RouterAccess, KnowsWhatPgbouncerItselfNeeds) {
-  Router router = router_beside_db1(RouterKind::kPgbouncer);
+  const Router router = router_beside_db1(RouterKind::kPgbouncer);
   const auto says = [&](const std::string& lines) {
     return RouterAccess(router, "db2", true).own_login(parse_hba({lines})).kind;
   };
@@ -64,9 +64,6 @@ TEST(RouterAccess, KnowsWhatPgbouncerItselfNeeds) {
   EXPECT_EQ(says("hostssl all all all cert\nhost all all all md5"), HbaVerdict::kRefused);
   const std::string line = RouterAccess(router, "db2", true).line_for_own_login();
   EXPECT_EQ(says("host all +staff all reject\n" + line), HbaVerdict::kAdmitted);
-  router.edition = 1;
-  EXPECT_EQ(says(line), HbaVerdict::kRefused);
-  EXPECT_EQ(says(RouterAccess(router, "db2", true).line_for_own_login()), HbaVerdict::kAdmitted);
 }
 
 TEST(RouterAccess, MissesADatabaseThatIsLeftToOtherAddresses) {
@@ -94,7 +91,7 @@ TEST(Routers, AnEntryOfTheFirstEditionOpensAndIsReplacedWhole) {
       {"program":"haproxy","host":"10.0.0.1","port":5000,"leaving":{"port":1}}}}})")
                      .as_object();
   ASSERT_EQ(routers_in(dynamic).size(), 1U);
-  EXPECT_TRUE(routers_in(dynamic).front().is_first_edition());
+  EXPECT_EQ(routers_in(dynamic).front().edition, 1);
   const Router router = router_beside_db1(RouterKind::kHaproxy);
   enter_router(dynamic, router.name, entry_of(router));
   EXPECT_TRUE(routers_in(dynamic) == std::vector{router});

@@ -86,9 +86,6 @@ void check_source_cluster(const Sides& sides, ImportFindings& found) {
     found.obstacles.emplace_back(
         "this cluster has a PgBouncer. Remove it until the cut: it takes over those of the source");
   for (const model::Router& router : model::routers_in(dynamic)) {
-    if (router.is_first_edition())
-      found.obstacles.push_back(fmt::format("{} would not follow. Upgrade Matriarch on {}, and repeat `route {}` there",
-                                            router.title(), router.host_name(), router.route_words()));
     if (router.kind == model::RouterKind::kDirect)
       found.notes.push_back(
           fmt::format("Applications on {} connect directly, and need new addresses.", router.host_name()));
