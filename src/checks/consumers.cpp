@@ -113,7 +113,6 @@ std::vector<Consumer> consumers_of(const Facts& facts) {
     if (!live.has_positions || !live.logical_slots) continue;
     for (const auto& slot : *live.logical_slots) {
       const bool is_copy = live.in_recovery && (slot.failover || dynamic.slots.contains(slot.name));
-      // Earlier versions of Matriarch tell no position of a slot.
       if (is_copy || model::copies_a_table(slot) || !slot.confirmed_flush_lsn.known()) continue;
       const model::Lsn end = live.in_recovery ? live.replayed : live.location;
       consumers.push_back({member.name, slot, model::bytes_behind(slot.confirmed_flush_lsn, end), live.in_recovery});

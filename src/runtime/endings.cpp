@@ -56,7 +56,7 @@ void Endings::follow_store() {
     tell("store", told.value.store_ended_with);
 }
 
-// SIGUSR2 asks an agent to begin anew, and simply ends one of an earlier version.
+// SIGUSR2 asks an agent to begin anew, and ends one that has no handler yet.
 void Endings::tell(std::string_view process, int code) {
   const std::string past = file_of_reason(run_directory_, process, true);
   std::string reason = reason_of_end(run_directory_, process);

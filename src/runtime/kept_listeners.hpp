@@ -19,7 +19,7 @@ class KeptListeners {
   void lend();
 
   boost::asio::any_io_executor executor_;
-  GuardianLine line_;  // of its own: a guardian of an earlier version hangs up on this request
+  GuardianLine line_;
   ports::Journal& journal_;
   std::vector<system::Fd> listeners_;
 };

@@ -57,13 +57,11 @@ def test_a_commit_on_a_replaced_primary_is_found():
         Ledger.find_second_primary([first_of_new, Commit(2, began=10.3, returned=11.0, timeline=1)])
 
 
-def test_the_sentences_of_an_earlier_program_stand_for_promises_and_steps():
-    said = {"verdict": "ok", "because": [], "writes": "possible on db1", "failover": {"possible": True}, "takeover": "after 1.3 s of silence",
-            "guarantee": "asynchronous: a failover may lose what the new primary has not received, at most 1 MB"}
-    status = Status(said)
-    assert (status.keeps("writes"), status.keeps("commits"), status.failover_s, status.most_bytes_lost) == (True, False, 1.3, 2**20)
-    assert Step.of_sentence("on db2: systemctl start matriarch@main        (or however)").command == "systemctl start matriarch@main"
-    assert not Step.of_sentence("matriarch store add ADDRESS").command
+def test_the_figures_of_promises_are_read_from_their_sentences():
+    status = Status({"verdict": "ok", "promises": [
+        {"name": "failover", "state": "kept", "text": "after 1.3 s of silence"},
+        {"name": "commits", "state": "not_asked", "text": "asynchronous: a failover may lose what the new primary has not received, at most 1 MB"}]})
+    assert (status.keeps("failover"), status.keeps("commits"), status.failover_s, status.most_bytes_lost) == (True, False, 1.3, 2**20)
 
 
 @pytest.mark.parametrize("text, said", [

@@ -57,7 +57,7 @@ Findings slots_dropped(const Look& look) {
 
 const Step kSynchroniseAnew{"stop that consumer, then synchronise it anew", kHowToSynchronise};
 
-// An earlier version of Matriarch keeps no record of it in the store, so the members' answers are read too.
+// The store may not have the record yet, so the members' answers are read too.
 Findings consumers_ahead(const Look& look) {
   const auto text = [](const std::string& slot, const std::string& position) {
     return fmt::format(

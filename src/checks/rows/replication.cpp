@@ -113,7 +113,7 @@ std::string lacks_commit_library(const Look& look, const MemberFacts& member) {
   if (!look.dynamic.protect_commits || !live.has_positions || live.protects_commits == true) return {};
   if (!live.own_error.empty()) return {};  // it has not told, and another row says why
   if (live.protects_commits && live.library_trouble.empty() && live.pending_restart) return {};
-  const std::string why = !live.protects_commits         ? "its agent is Patroni or an earlier Matriarch"
+  const std::string why = !live.protects_commits         ? "its agent is Patroni"
                           : live.library_trouble.empty() ? "PostgreSQL was not started by its agent"
                                                          : live.library_trouble;
   return fmt::format(

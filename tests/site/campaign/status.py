@@ -1,4 +1,4 @@
-"""What `status --json` says. Of 0.3.0, which has neither promises nor steps as fields, its sentences and its verdict stand for them."""
+"""What `status --json` says."""
 import re
 from typing import NamedTuple
 
@@ -16,13 +16,6 @@ class Step(NamedTuple):
 
     def __str__(self):
         return (f"on {self.host}: " if self.host else "") + self.action
-
-    @staticmethod
-    def of_sentence(text):
-        host, action, remark = re.fullmatch(r"(?:on (db\d|app): )?(.*?)(?: {8}\((.*)\))?", text, re.S).groups()
-        is_whole = not re.search(r"\b(ADDRESS|HOST|LINE|MEMBER|NAME|PROGRAM|TIME)\b|edit-config \w+$", action)
-        return Step(host, action, remark, action if is_whole and re.match("matriarch |systemctl ", action) else None,
-                    action if is_whole and re.match("ALTER |BEGIN |SELECT ", action) else None)
 
 
 class Status:
@@ -45,7 +38,7 @@ class Status:
     @property
     def steps(self):
         def of(holder):
-            return [Step(**step) for step in holder["steps"]] if "steps" in holder else [Step.of_sentence(text) for text in holder.get("next", ())]
+            return [Step(**step) for step in holder.get("steps", ())]
         wanted = [step for cause in self.causes for step in of(cause)]
         return [step for step in of(self.document) if step in wanted]
 
@@ -53,18 +46,12 @@ class Status:
         return [row["name"] for row in self.document.get("members", ()) if row["live"] and row["role"] in roles]
 
     def sentence(self, promise):
-        if "promises" in self.document:
-            return next(row["text"] or "" for row in self.document["promises"] if row["name"] == promise)
-        fields = {"writes": "writes", "commits": "guarantee", "failover": "takeover", "consumers": "consumer_guarantee", "restore": "backups"}
-        return self.document.get(fields.get(promise)) or ""
+        if "promises" not in self.document:  # `status` has failed
+            return ""
+        return next(row["text"] or "" for row in self.document["promises"] if row["name"] == promise)
 
     def keeps(self, promise):
-        if "promises" in self.document:
-            return any(row["name"] == promise and row["state"] == "kept" for row in self.document["promises"])
-        said = self.sentence(promise)
-        return self.is_ok and {
-            "writes": said.startswith("possible"), "commits": said.startswith("every commit"), "failover": self.document["failover"]["possible"],
-            "consumers": said.startswith("get only"), "subscriptions": self.sentence("commits").startswith("every commit"), "restore": bool(said)}.get(promise, True)
+        return any(row["name"] == promise and row["state"] == "kept" for row in self.document.get("promises", ()))
 
     @property
     def failover_s(self):

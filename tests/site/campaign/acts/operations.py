@@ -261,8 +261,7 @@ class Operations:
         outcome = self.type(f"restore {target} --beside {BESIDE}", self.any_fault(1, needs=moment, may_interrupt=False), host)
         if outcome.has_succeeded:
             self.hear_judge_of_copy(host, outcome, moment.data, BESIDE)
-            stop = outcome.said.splitlines()[-1].strip()
-            host.type("runuser -u postgres -- " * stop.startswith("'/") + stop, quiet=True)  # 0.3.0 leaves that to its reader
+            host.type(outcome.said.splitlines()[-1].strip(), quiet=True)
         else:
             host.type(f"rm -rf {BESIDE}", quiet=True)
         self.hear_judge()
