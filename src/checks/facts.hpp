@@ -96,7 +96,7 @@ struct Facts {
   std::vector<std::string> held_primaries;  // those of them that somebody has promoted
   // Without a leader: members whose PostgreSQL takes connections although no agent tells of a running one.
   std::vector<std::string> unattended;
-  bool lacks_records = false;  // it was read through Patroni or an earlier version, which show no backups
+  bool lacks_records = false;  // it was read through Patroni, which shows no backups
   bool store_answered() const { return store_error.empty(); }
   const MemberFacts* find(const std::string& name) const;
   bool somebody_answers() const;

@@ -35,7 +35,7 @@ struct Candidate {
   model::Troubles handicaps;  // model/fitness.hpp
   bool lacks_slots = false;
   std::optional<model::WallTime> saw_store_at;
-  bool would_lead_as_furthest = true;  // Patroni and earlier versions do not
+  bool would_lead_as_furthest = true;  // Patroni does not
   bool has_cut = false;                // for this version of /sync, before `at` was measured
   bool has_strayed = false;
 };

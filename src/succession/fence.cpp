@@ -11,7 +11,7 @@ std::string why_no_offer(const model::Cluster& cluster, const model::DynamicSett
   if (settings.standby_cluster) return "this is a standby cluster";
   if (!settings.synchronous()) return "it needs a synchronous mode";
   for (const auto& [name, member] : cluster.members) {
-    if (!member.notes.knows_fence) return fmt::format("{} runs Patroni, an earlier Matriarch or PostgreSQL 12", name);
+    if (!member.notes.knows_fence) return fmt::format("{} runs Patroni or PostgreSQL 12", name);
   }
   return {};
 }

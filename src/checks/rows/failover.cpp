@@ -40,7 +40,7 @@ Findings no_candidate(const Look& look) {
   }
   if (facts.members.size() + facts.lost.size() > 1)
     return {{.text = "nobody could take over now", .about = needed_for_failover(look)}};
-  // Patroni and earlier versions keep no roster: there only its slot tells of a member that has gone.
+  // Patroni keeps no roster: there only its slot tells of a member that has gone.
   const auto is_of_another = [&](const std::string& slot) {
     return slot != model::slot_name_of(facts.leader()->stored.name);
   };

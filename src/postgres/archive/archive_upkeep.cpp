@@ -249,7 +249,7 @@ std::string trouble_with_restore_command(const Site& site) {
          "characters, and reload (before PostgreSQL 14: restart)";
 }
 
-// A server that was taken over runs with the configuration of Patroni, or of an earlier version, whose restore_command
+// A server that was taken over runs with the configuration of Patroni, whose restore_command
 // cannot be interrupted. One reload gives it ours.
 asio::awaitable<void> fit_gate(std::shared_ptr<Site> site) {
   const bool lacks_it = !trouble_with_restore_command(*site).empty() && !site->settings->dynamic.pause;

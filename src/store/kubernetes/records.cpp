@@ -16,7 +16,7 @@ namespace json = boost::json;
 
 constexpr std::array<std::string_view, 3> kOfSync{"leader", "quorum", "sync_standby"};
 constexpr std::array<std::string_view, 2> kOfFence{"offer", "fenced"};
-// Patroni and earlier versions keep annotations that they do not know, also when they write another leader. So "offer"
+// Patroni keeps annotations that it does not know, also when it writes another leader. So "offer"
 // and "fenced" count only while this annotation names the same leader as the record.
 constexpr std::string_view kFenceOf = "fence_of";
 constexpr std::array<std::string_view, 4> kOfFailover{"leader", "member", "site", "scheduled_at"};
