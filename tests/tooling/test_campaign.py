@@ -14,7 +14,7 @@ from campaign.data import Ledger  # noqa: E402
 from campaign.generator import story_of  # noqa: E402
 from campaign.shrink import shrink  # noqa: E402
 from campaign.stage import Finding, Remedy, Said  # noqa: E402
-from campaign.status import Status, Step  # noqa: E402
+from campaign.status import Status  # noqa: E402
 from campaign.story_file import Mistake, read_story  # noqa: E402
 from campaign.tally import Tally, commands_that_change  # noqa: E402
 from writers import Commit  # noqa: E402

@@ -175,7 +175,8 @@ def address_added_by_a_reload(scene):
 
 for check in ("router_astray", "router_paused", "router_not_followed", "prepared_statements"):
     NOT_AT_A_SITE[check] = "it needs a router's host: test_route.py"
-for check in ("router_trusted", "router_shut_out", "router_outdated"):
+for check in ("router_trusted", "router_shut_out"):
     NOT_AT_A_SITE[check] = "it needs a router's host: test_route_neighbours.py"
+NOT_AT_A_SITE["router_outdated"] = "it needs a router's host: test_route_upgrade.py"
 NOT_AT_A_SITE["router_bypasses_hba"] = "it needs a router's host: test_admission.py"
 NOT_AT_A_SITE["pool_unguarded"] = "it needs a router's host: test_pools.py"
