@@ -29,8 +29,8 @@ endif()
 set(CPACK_DEBIAN_MATRIARCH_PACKAGE_RECOMMENDS "postgresql-client, iproute2")  # `route console` runs psql, and a follower ss
 set(CPACK_DEBIAN_MATRIARCH_PACKAGE_SUGGESTS postgresql)  # it starts a server, which an application's host must not get
 set(CPACK_DEBIAN_MATRIARCH_DEBUGINFO_PACKAGE ON)
-set(CPACK_DEBIAN_MATRIARCH_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/packaging/debian/postinst ${PROJECT_SOURCE_DIR}/packaging/debian/prerm
-                                                 ${PROJECT_SOURCE_DIR}/packaging/debian/postrm)
+set(CPACK_DEBIAN_MATRIARCH_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/packaging/debian/preinst ${PROJECT_SOURCE_DIR}/packaging/debian/postinst
+                                                 ${PROJECT_SOURCE_DIR}/packaging/debian/prerm ${PROJECT_SOURCE_DIR}/packaging/debian/postrm)
 
 set(CPACK_DEBIAN_PATRONI-NAMES_PACKAGE_NAME matriarch-patroni-names)
 set(CPACK_DEBIAN_PATRONI-NAMES_PACKAGE_ARCHITECTURE all)

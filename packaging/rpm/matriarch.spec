@@ -14,7 +14,7 @@ Summary: High availability for PostgreSQL
 License: Apache-2.0
 # runuser and setpriv. No server is required: a witness needs none, and the operator chooses between Red Hat's and PGDG's.
 Requires: util-linux
-Requires(pre): shadow-utils
+Requires(pre): shadow-utils util-linux
 Recommends: cyrus-sasl-md5 iproute
 
 %description
@@ -42,6 +42,8 @@ set -e
 getent group postgres > /dev/null || groupadd --system --non-unique --gid 26 postgres
 getent passwd postgres > /dev/null ||
   useradd --system --non-unique --uid 26 --gid postgres --no-create-home --home-dir /var/lib/pgsql --shell /bin/bash postgres
+if [ "$1" -gt 1 ]; then set -- upgrade; else set -- install; fi
+%include %{scripts}/preinst
 
 %post
 if [ "$1" -gt 1 ]; then set -- configure earlier; else set -- configure; fi

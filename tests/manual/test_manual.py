@@ -65,7 +65,7 @@ def test_pages_that_messages_and_packaged_files_name():
 
 def test_advice_names_pages_where_the_package_puts_them():
     said = {file: messages(file.read_text()) for file in PROJECT.glob("src/**/*.[ch]pp")}
-    said |= {file: file.read_text() for file in [*PROJECT.glob("packaging/samples/*"), *PROJECT.glob("packaging/debian/p*rm"), PROJECT / "packaging/debian/postinst"]}
+    said |= {file: file.read_text() for file in [*PROJECT.glob("packaging/samples/*"), *PROJECT.glob("packaging/debian/p*rm"), *PROJECT.glob("packaging/debian/p*inst")]}
     assert [str(file) for file, text in said.items() if re.search(r"\bdocs/", text)] == []
 
 
