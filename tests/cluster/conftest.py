@@ -6,6 +6,8 @@ import pytest
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 pytest.register_assert_rewrite("herd")  # a failed assertion there says what it saw, too
 
+from herd.earlier import Release  # noqa: E402
+
 
 def pytest_addoption(parser):
     parser.addoption("--build", default="build/release", help="directory of the programs")
@@ -27,6 +29,17 @@ def pytest_configure(config):
 @pytest.fixture(scope="session")
 def build(request):
     return Path(request.config.getoption("--build")).resolve()
+
+
+def pytest_generate_tests(metafunc):
+    if "earlier" in metafunc.fixturenames:
+        metafunc.parametrize("earlier", metafunc.config.getoption("--earlier") or [""], indirect=True)
+
+
+@pytest.fixture
+def earlier(request):
+    assert request.param, "give the directories of the earlier programs: --earlier DIRECTORY for each (scripts/build-commit makes them)"
+    return Release(request.param)
 
 
 @pytest.fixture(autouse=True)
