@@ -8,10 +8,6 @@
 
 namespace matriarch::checks {
 
-// The promise "consumers" while it is kept, without its subject.
-inline constexpr const char* kWhatConsumersGet =
-    "get only what the synchronous standbys have: they miss nothing, and may get changes twice";
-
 // A logical slot in use on the primary that the next one would not have.
 struct UnkeptSlot {
   std::string name, says;

@@ -179,7 +179,7 @@ std::string consumers_are_not_held(const Look& look) {
 }
 
 std::string what_consumers_get(const Look&) {
-  return std::string("consumers ") + kWhatConsumersGet;
+  return "consumers get only what the synchronous standbys have: they miss nothing, and may get changes twice";
 }
 
 std::vector<std::string> consumers_left_out(const Look& look) {

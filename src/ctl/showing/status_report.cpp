@@ -4,10 +4,8 @@
 #include <fmt/format.h>
 #include <map>
 
-#include "checks/backups.hpp"
 #include "checks/consumers.hpp"
 #include "checks/operation.hpp"
-#include "checks/takeover_time.hpp"
 #include "checks/words.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/screen.hpp"
@@ -402,7 +400,6 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   document["synchronous_mode"] = modes.synchronous == model::SynchronousMode::kOff  ? "off"
                                  : modes.synchronous == model::SynchronousMode::kOn ? "on"
                                                                                     : "quorum";
-  document["backups"] = or_null(checks::backups_line(checks::backups_of(facts.cluster)));
   const auto archiver = leader ? leader->live.inventory.census.value_or(model::Census()).archiver : std::nullopt;
   document["archiver"] = archiver ? json::value(model::encode(*archiver)) : json::value(nullptr);
   document["operation"] =
@@ -410,10 +407,6 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   document["promises"] = promises_json(judgement);
   document["writes"] = judgement.promise("writes").text;
   document["changed"] = or_null(change_line(facts));
-  document["takeover"] = or_null(facts.store_answered() ? checks::takeover_time(facts, dynamic_of(facts)) : "");
-  document["guarantee"] = judgement.promise("commits").text;
-  const checks::Statement& to_consumers = judgement.promise("consumers");
-  document["consumer_guarantee"] = or_null(checks::consumers_of(facts).empty() ? "" : to_consumers.is_kept() ? checks::kWhatConsumersGet : to_consumers.text);
   document["consumers"] = consumers_json(facts);
   document["ways_in"] = ways_in_json(facts);
   document["store"] = {{"kind", facts.store_kind}, {"ok", facts.store_answered()}, {"latency_ms", facts.store_milliseconds}, {"error", or_null(facts.store_error)}};

@@ -134,7 +134,7 @@ def test_status_tells_what_consumers_are_promised_and_names_one_that_is_ahead(he
     herd.configure(**{"slots.changes": "{type: logical, database: postgres, plugin: test_decoding}"})
     system.wait_until(lambda: all('"name":"changes"' in node.get("/matriarch/status")[1].replace(" ", "") for node in herd.nodes), 90, "all have the slot")
     herd.wait_healthy()
-    system.wait_until(lambda: (herd.report()["consumer_guarantee"] or "").startswith("get only what"), 20, lambda: herd.report())
+    system.wait_until(lambda: any((one["text"] or "").startswith("consumers get only what") for one in herd.report()["promises"]), 20, lambda: herd.report())
     assert [(one["slot"], one["member"]) for one in herd.report()["consumers"]] == [("changes", old.name)]
     assert 'matriarch_consumer_lag_bytes{scope="protected"' in old.get("/metrics")[1]
 

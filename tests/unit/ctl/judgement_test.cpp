@@ -400,7 +400,7 @@ TEST(StatusReport, ForMachinesHasEveryField) {
   auto facts = healthy();
   const auto document = status_json(facts, judge(facts, "matriarch"));
   for (const char* key : {"schema", "generated_at", "cluster", "group", "verdict", "because", "next", "system_identifier", "timeline", "leader", "pause",
-                          "scheduled_switchover", "synchronous_mode", "guarantee", "store", "failover", "members"}) {
+                          "scheduled_switchover", "synchronous_mode", "promises", "store", "failover", "members"}) {
     EXPECT_TRUE(document.contains(key)) << key;
   }
   EXPECT_EQ(document.at("verdict").as_string(), "ok");
