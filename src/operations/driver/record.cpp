@@ -85,6 +85,7 @@ std::optional<Phase> phase_named(const std::string& name) {
 void read_format_1(const json::object& record, Operation& operation) {
   if (table_of(operation).needs_everybody()) throw Failure("0.2.0 has begun it, and 0.4.0 is the last that can end it");
   operation.phase = phase_named(text_at(record, "step"));
+  operation.way = Way::kForward;
   operation.state = record.contains("stopped") ? State::kStopped : State::kRunning;
   operation.id = text_at(record, "runner");
   operation.lease.driver = "a command on " + text_at(record, "host");
