@@ -15,6 +15,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(LIBPQ REQUIRED IMPORTED_TARGET libpq)
 pkg_check_modules(LIBUV REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(CARES REQUIRED IMPORTED_TARGET libcares)  # SRV records
+pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)  # characters, and their width on a terminal
 pkg_check_modules(SASL REQUIRED IMPORTED_TARGET libsasl2)   # ZooKeeper's DIGEST-MD5
 set_target_properties(PkgConfig::SASL PROPERTIES INTERFACE_LINK_LIBRARIES "${CMAKE_DL_LIBS}")  # see src/store/zookeeper/sasl.cpp
 # Older releases can commit entries of an old term by counting replicas.

@@ -22,6 +22,7 @@ foreach(name json url container)
 endforeach()
 matriarch_link_instead(yaml-cpp ${archives}/libyaml-cpp.a)
 set_target_properties(PkgConfig::CARES PROPERTIES INTERFACE_LINK_LIBRARIES ${archives}/libcares.a)
+set_target_properties(PkgConfig::UTF8PROC PROPERTIES INTERFACE_LINK_LIBRARIES ${archives}/libutf8proc.a)
 set_target_properties(PkgConfig::LIBUV PROPERTIES INTERFACE_LINK_LIBRARIES ${archives}/libuv_a.a)
 set_target_properties(PkgConfig::RAFT PROPERTIES INTERFACE_LINK_LIBRARIES "${RAFT_ARCHIVE};PkgConfig::LIBUV;${archives}/liblz4.a")
 

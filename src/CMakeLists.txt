@@ -13,7 +13,7 @@ target_compile_definitions(matriarch_net PRIVATE BOOST_ENABLE_ASSERT_HANDLER)  #
 matriarch_library(modules
   MODULES agent checks client consensus ctl host model node node_files operations peers pod poolers postgres rest routers rules runtime settings setup store succession tools
   LIBRARIES matriarch_guardian matriarch_net CLI11::CLI11 OpenSSL::Crypto PkgConfig::CARES PkgConfig::LIBPQ PkgConfig::LIBUV PkgConfig::RAFT
-            PkgConfig::SASL ${spdlog} yaml-cpp
+            PkgConfig::SASL PkgConfig::UTF8PROC ${spdlog} yaml-cpp
   BATCHES "model/|succession/|rules/" "checks/|host/|settings/|node_files/" "agent/|peers/|rest/|runtime/" "store/" "pod/" "consensus/|tools/" "routers/|setup/"
           "postgres/(connection|files|formats|process|rehearsal)/|node/" "postgres/|poolers/" "operations/" "ctl/commands/|ctl/showing/" "ctl/|client/")
 file(GLOB dashboard CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/rest/dashboard/*)

@@ -5,35 +5,14 @@
 #include <fmt/format.h>
 #include <iterator>
 
+#include "model/utf8.hpp"
+
 namespace matriarch::model {
 namespace {
 
 namespace json = boost::json;
 
 constexpr std::uint32_t kReplacement = 0xFFFD;
-
-struct CodePoint {
-  std::uint32_t value = kReplacement;
-  std::size_t length = 1;
-};
-
-// The code point at the start of non-empty text; bytes that are not UTF-8 count one by one.
-CodePoint decode(std::string_view text) {
-  const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-  const unsigned lead = byte(0);
-  const std::size_t length = lead < 0x80 ? 1 : lead >> 5 == 0x6 ? 2 : lead >> 4 == 0xE ? 3 : lead >> 3 == 0x1E ? 4 : 0;
-  if (length == 0 || length > text.size()) return {};
-  if (length == 1) return {lead, 1};
-  std::uint32_t point = lead & (0xFFu >> (length + 1));
-  for (std::size_t i = 1; i < length; ++i) {
-    if (byte(i) >> 6 != 0x2) return {};
-    point = (point << 6) | (byte(i) & 0x3Fu);
-  }
-  constexpr std::uint32_t kSmallest[] = {0, 0, 0x80, 0x800, 0x10000};
-  const bool is_surrogate = point >= 0xD800 && point <= 0xDFFF;
-  if (point < kSmallest[length] || point > 0x10FFFF || is_surrogate) return {};
-  return {point, length};
-}
 
 class Writer {
  public:
@@ -70,9 +49,9 @@ class Writer {
   void write(std::string_view text) {
     text_ += '"';
     while (!text.empty()) {
-      const CodePoint point = decode(text);
-      write(point.value);
-      text.remove_prefix(point.length);
+      const Character next = first_character(text);
+      write(next.is_valid ? next.point : kReplacement);
+      text.remove_prefix(next.size);
     }
     text_ += '"';
   }

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <fmt/format.h>
 
-#include "model/visible_text.hpp"
+#include "model/utf8.hpp"
 #include "net/basic_auth.hpp"
 
 namespace matriarch::rest {
@@ -40,11 +40,10 @@ bool is_allowed_address(const AccessRules& rules, const net::PeerInfo& peer, boo
 // Browsers and Python's clients disagree on how a password beyond ASCII is encoded.
 std::optional<std::string> to_latin1(std::string_view utf8) {
   std::string latin;
-  for (std::size_t at = 0, end = 0; at < utf8.size(); at = end) {
-    end = model::after_utf8(utf8, at);
-    const std::uint32_t point = end == 0 ? 0x100 : model::code_point(utf8.substr(at, end - at));
-    if (point > 0xFF) return std::nullopt;
-    latin += static_cast<char>(point);
+  for (model::Character next; !utf8.empty(); utf8.remove_prefix(next.size)) {
+    next = model::first_character(utf8);
+    if (!next.is_valid || next.point > 0xFF) return std::nullopt;
+    latin += static_cast<char>(next.point);
   }
   return latin;
 }

@@ -7,7 +7,7 @@
 #include <boost/locale/encoding_utf.hpp>
 #include <vector>
 
-#include "model/visible_text.hpp"
+#include "model/utf8.hpp"
 
 namespace matriarch::settings {
 namespace {
@@ -100,13 +100,13 @@ std::optional<std::string> cause_after_key(std::string_view line) {
 // YAML allows no control characters, and its library takes one of them for the end of the file.
 std::optional<TextMistake> find_mistake(std::string_view text) {
   int line = 1;
-  for (std::size_t at = 0; at < text.size();) {
-    const auto c = static_cast<unsigned char>(text[at]);
+  for (model::Character next; !text.empty(); text.remove_prefix(next.size)) {
+    next = model::first_character(text);
+    const std::uint32_t c = next.point;
     if (c == '\n') ++line;
     if ((c < 0x20 && c != '\n' && c != '\r' && c != '\t') || c == 0x7F)
       return TextMistake{line, fmt::format("has a control character (0x{:02x})", c)};
-    at = model::after_utf8(text, at);
-    if (at == 0) return TextMistake{line, "is not UTF-8", "save the file as UTF-8"};
+    if (!next.is_valid) return TextMistake{line, "is not UTF-8", "save the file as UTF-8"};
   }
   return std::nullopt;
 }

@@ -10,7 +10,7 @@
 #include <set>
 #include <sstream>
 
-#include "model/visible_text.hpp"
+#include "model/utf8.hpp"
 #include "settings/saved_text.hpp"
 #include "settings/yaml.hpp"
 #include "settings/yaml_scalar.hpp"
@@ -32,14 +32,12 @@ struct Refused {
 };
 
 // yaml-cpp (0.7) makes single bytes of the escapes \N and \_, which are U+0085 and U+00A0; the text around them is sound.
-std::string with_whole_characters(const std::string& text) {
+std::string with_whole_characters(std::string_view text) {
   std::string whole;
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t next = model::after_utf8(text, at);
-    if (next == 0) whole += '\xC2';
-    const std::size_t end = std::max(next, at + 1);
-    whole.append(text, at, end - at);
-    at = end;
+  for (model::Character next; !text.empty(); text.remove_prefix(next.size)) {
+    next = model::first_character(text);
+    if (!next.is_valid) whole += '\xC2';
+    whole += text.substr(0, next.size);
   }
   return whole;
 }

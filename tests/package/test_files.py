@@ -82,5 +82,5 @@ def test_the_rpm_asks_for_those_libraries_and_owns_no_directory_of_the_system(ar
 
 def test_the_licences_of_linked_libraries_come_along(trees):
     for tree in trees:
-        for library in ("libraft", "libuv1", "libc-ares", "libyaml-cpp", "libfmt", "libspdlog", "liblz4", "libstdc++6", "libc6"):
+        for library in ("libraft", "libuv1", "libc-ares", "libyaml-cpp", "libfmt", "libspdlog", "liblz4", "libutf8proc", "libstdc++6", "libc6"):
             assert "Copyright" in (tree / "share/doc/matriarch/licenses" / library / "copyright").read_text()

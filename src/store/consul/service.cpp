@@ -11,7 +11,7 @@
 
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
-#include "model/visible_text.hpp"
+#include "model/utf8.hpp"
 #include "net/percent.hpp"
 
 namespace matriarch::store::consul {
@@ -31,9 +31,9 @@ bool is_in_service(const model::Member& member) {
 
 std::string service_name(std::string_view scope) {
   std::string name;
-  for (std::size_t at = 0, end = 0; at < scope.size(); at = end) {
-    end = std::max(model::after_utf8(scope, at), at + 1);
-    const std::uint32_t letter = model::code_point(scope.substr(at, end - at));
+  for (model::Character next; !scope.empty(); scope.remove_prefix(next.size)) {
+    next = model::first_character(scope);
+    const std::uint32_t letter = next.point;
     const std::uint32_t small = letter >= 'A' && letter <= 'Z' ? letter + ('a' - 'A') : letter;
     const bool is_plain = (small >= 'a' && small <= 'z') || (small >= '0' && small <= '9') || small == '-';
     if (is_plain) {

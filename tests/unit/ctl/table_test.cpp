@@ -20,6 +20,7 @@ TEST(Table, CutsALongTitleAndCountsColumns) {
 TEST(TextWidth, CountsWhatATerminalShows) {
   EXPECT_EQ(text_width("abc"), 3u);
   EXPECT_EQ(text_width("日本"), 4u);
+  EXPECT_EQ(text_width("🚀"), 2u);
   EXPECT_EQ(text_width("e\xCC\x81"), 1u);
   EXPECT_EQ(text_width("\xFF\xFE"), 2u);
   EXPECT_EQ(cut("日本", 3), "日");
