@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <array>
 #include <boost/algorithm/string/replace.hpp>
-#include <boost/locale/encoding_utf.hpp>
 #include <vector>
 
 #include "model/utf8.hpp"
@@ -24,34 +23,6 @@ constexpr std::array kOddBlanks{Named{"\xC2\xA0", "a no-break space (U+00A0)", "
                                 Named{"\xE2\x80\x8B", "a zero-width space (U+200B)", "\\u200b"},
                                 Named{"\xE2\x81\xA0", "a word joiner (U+2060)", "\\u2060"},
                                 Named{"\xEF\xBB\xBF", "a byte-order mark (U+FEFF)", "\\ufeff"}};
-
-enum class Encoding { kUtf8, kUtf16Little, kUtf16Big, kUtf32 };
-
-// By the byte-order mark. UTF-16 without one is known by its ASCII characters, of which every other byte is zero.
-Encoding encoding_of(std::string_view bytes) {
-  using namespace std::string_view_literals;
-  if (bytes.starts_with("\xFF\xFE\0\0"sv) || bytes.starts_with("\0\0\xFE\xFF"sv)) return Encoding::kUtf32;
-  if (bytes.starts_with("\xFF\xFE")) return Encoding::kUtf16Little;
-  if (bytes.starts_with("\xFE\xFF")) return Encoding::kUtf16Big;
-  if (bytes.size() < 4 || bytes.size() % 2 != 0) return Encoding::kUtf8;
-  if (bytes[0] != 0 && bytes[1] == 0 && bytes[2] != 0 && bytes[3] == 0) return Encoding::kUtf16Little;
-  if (bytes[0] == 0 && bytes[1] != 0 && bytes[2] == 0 && bytes[3] != 0) return Encoding::kUtf16Big;
-  return Encoding::kUtf8;
-}
-
-std::optional<std::string> from_utf16(std::string_view bytes, bool is_little) {
-  if (bytes.size() % 2 != 0) return std::nullopt;
-  std::u16string units;
-  for (std::size_t i = 0; i < bytes.size(); i += 2) {
-    const auto first = static_cast<unsigned char>(bytes[i]), second = static_cast<unsigned char>(bytes[i + 1]);
-    units += static_cast<char16_t>(is_little ? second << 8 | first : first << 8 | second);
-  }
-  try {
-    return boost::locale::conv::utf_to_utf<char>(units, boost::locale::conv::stop);
-  } catch (const boost::locale::conv::conversion_error&) {
-    return std::nullopt;
-  }
-}
 
 std::string_view line_at(std::string_view text, int line) {
   for (; line > 1; --line) {
@@ -112,20 +83,8 @@ std::optional<TextMistake> find_mistake(std::string_view text) {
 }
 
 std::expected<std::string, TextMistake> read_saved_text(std::string_view bytes) {
-  std::string text;
-  switch (encoding_of(bytes)) {
-    case Encoding::kUtf8:
-      text = bytes;
-      break;
-    case Encoding::kUtf32:
-      return std::unexpected(TextMistake{0, "is saved as UTF-32: save it as UTF-8"});
-    case Encoding::kUtf16Little:
-    case Encoding::kUtf16Big: {
-      auto decoded = from_utf16(bytes, encoding_of(bytes) == Encoding::kUtf16Little);
-      if (!decoded) return std::unexpected(TextMistake{0, "looks like UTF-16, and is not: save it as UTF-8"});
-      text = std::move(*decoded);
-    }
-  }
+  std::string text(bytes);
+  if (bytes.substr(0, 4).contains('\0')) return text;  // YAML 1.2, 5.2: wider characters, which yaml-cpp decodes
   if (text.starts_with(kUtf8Mark)) text.erase(0, kUtf8Mark.size());
   boost::replace_all(text, "\r\n", "\n");
   std::ranges::replace(text, '\r', '\n');

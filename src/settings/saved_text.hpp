@@ -1,4 +1,4 @@
-// The text of a file, however the editor saved it: UTF-8 with line feeds comes out, or the cause why not.
+// The text of a YAML file as editors save it, and the causes of what a parser finds wrong in it.
 #pragma once
 
 #include <expected>
@@ -19,7 +19,7 @@ struct TextMistake {
 // conversion.
 std::optional<TextMistake> find_mistake(std::string_view text);
 
-// Understands UTF-16, a byte-order mark, and the line ends of Windows and of old Macs. Control characters are refused.
+// UTF-8 loses its byte-order mark and gets line feeds, and its control characters are refused. UTF-16 stays as it is.
 std::expected<std::string, TextMistake> read_saved_text(std::string_view bytes);
 
 // What an editor shows as a blank, or not at all, and YAML takes for a letter; the first one at or after `from`.

@@ -27,12 +27,21 @@ TEST(SavedText, EncodingsAndLineEndsOfOtherSystems) {
   for (const std::string& saved : {std::string("\xEF\xBB\xBF") + std::string(kText), "\xFF\xFE" + utf16(kText, true),
                                    "\xFE\xFF" + utf16(kText, false), utf16(kText, true), utf16(kText, false),
                                    std::string("a: 1\r\nb: 2\r\n"), std::string("a: 1\rb: 2\r")}) {
-    const auto text = read_saved_text(saved);
-    ASSERT_TRUE(text) << text.error().text;
-    EXPECT_EQ(*text, kText);
+    const auto document = parse_yaml(saved, "node.yml");
+    ASSERT_TRUE(document) << to_text(document.error());
+    EXPECT_EQ(document->value, (boost::json::value{{"a", 1}, {"b", 2}}));
   }
-  EXPECT_THAT(read_saved_text(std::string("\xFF\xFE\0\0a\0\0\0", 8)).error().text, HasSubstr("UTF-32"));
-  EXPECT_THAT(read_saved_text(std::string("\xFF\xFE\0\xD8", 4)).error().text, HasSubstr("UTF-16"));
+}
+
+TEST(SavedText, WideCharactersArriveWholeOrNotAtAll) {
+  using namespace std::string_literals;
+  // Windows' line ends, U+010D, whose low byte is a carriage return, and a pair of surrogates.
+  const auto document =
+      parse_yaml("\xFF\xFE" + utf16("# x\r\na: ", true) + "\x0D\x01\x3D\xD8\x80\xDE" + utf16("\r\n", true), "node.yml");
+  ASSERT_TRUE(document) << to_text(document.error());
+  EXPECT_EQ(document->value, (boost::json::value{{"a", "č🚀"}}));
+  EXPECT_THAT(error_of("\xFF\xFE\0\0\0\xD8\0\0"s), HasSubstr("save the file as UTF-8"));
+  EXPECT_THAT(error_of("a: 1\n\0\0\0\0"s), HasSubstr("control character"));
 }
 
 TEST(SavedText, ABlankThatIsNoneIsNamed) {
