@@ -1,5 +1,10 @@
 #include "model/timestamp.hpp"
 
+#include <algorithm>
+#include <cctype>
+#include <cstring>
+#include <ctime>
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 namespace matriarch::model {
@@ -9,131 +14,54 @@ using std::chrono::microseconds;
 using std::chrono::minutes;
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
+bool is_space(unsigned char c) { return std::isspace(c) != 0; }
 
-class Reader {
- public:
-  explicit Reader(std::string_view text) : rest_(text) {}
-  bool at_end() const { return rest_.empty(); }
-  bool accept(char c) {
-    if (rest_.empty() || rest_.front() != c) return false;
-    rest_.remove_prefix(1);
+// Takes the first of the formats that fits from the front of `rest`. strptime also reads numbers with digits left out, which ISO 8601 does not.
+bool take(const char*& rest, std::initializer_list<std::pair<const char*, std::ptrdiff_t>> formats_with_sizes, std::tm& parts) {
+  for (const auto& [format, size] : formats_with_sizes) {
+    std::tm read = parts;
+    const char* end = ::strptime(rest, format, &read);
+    if (end == nullptr || end - rest != size || std::any_of(rest, end, is_space)) continue;
+    parts = read;
+    rest = end;
     return true;
   }
-  bool accept(std::string_view word) {
-    if (!rest_.starts_with(word)) return false;
-    rest_.remove_prefix(word.size());
-    return true;
-  }
-  bool skip_blanks() {
-    const auto before = rest_.size();
-    while (accept(' ')) {
-    }
-    return rest_.size() != before;
-  }
-  // Exactly `count` digits.
-  std::optional<int> digits(std::size_t count) {
-    if (rest_.size() < count) return std::nullopt;
-    int value = 0;
-    for (std::size_t i = 0; i < count; ++i) {
-      if (!is_digit(rest_[i])) return std::nullopt;
-      value = value * 10 + (rest_[i] - '0');
-    }
-    rest_.remove_prefix(count);
-    return value;
-  }
-  bool digit_follows() const { return !rest_.empty() && is_digit(rest_.front()); }
-  char take() {
-    const char c = rest_.front();
-    rest_.remove_prefix(1);
-    return c;
-  }
-
- private:
-  std::string_view rest_;
-};
-
-std::optional<std::chrono::sys_days> read_date(Reader& reader) {
-  const auto year = reader.digits(4);
-  if (!year) return std::nullopt;
-  const bool dashed = reader.accept('-');
-  const auto month = reader.digits(2);
-  if (!month || (dashed && !reader.accept('-'))) return std::nullopt;
-  const auto day = reader.digits(2);
-  if (!day) return std::nullopt;
-  const std::chrono::year_month_day date{std::chrono::year{*year}, std::chrono::month{static_cast<unsigned>(*month)},
-                                         std::chrono::day{static_cast<unsigned>(*day)}};
-  if (!date.ok() || *year < 1) return std::nullopt;
-  return std::chrono::sys_days{date};
+  return false;
 }
 
-std::optional<microseconds> read_fraction(Reader& reader) {
-  if (!reader.digit_follows()) return std::nullopt;
-  std::int64_t value = 0;
-  for (std::int64_t unit = 100'000; reader.digit_follows(); unit /= 10) value += (reader.take() - '0') * unit;
-  return microseconds{value};
-}
-
-std::optional<microseconds> read_clock(Reader& reader) {
-  const auto hour = reader.digits(2);
-  if (!hour || *hour > 23) return std::nullopt;
-  const bool colons = reader.accept(':');
-  const auto minute = reader.digits(2);
-  if (!minute || *minute > 59) return std::nullopt;
-  microseconds clock = std::chrono::hours{*hour} + minutes{*minute};
-  const bool has_seconds = colons ? reader.accept(':') : reader.digit_follows();
-  if (!has_seconds) return clock;
-  const auto second = reader.digits(2);
-  if (!second || *second > 59) return std::nullopt;
-  clock += std::chrono::seconds{*second};
-  if (!reader.accept('.') && !reader.accept(',')) return clock;
-  const auto fraction = read_fraction(reader);
-  if (!fraction) return std::nullopt;
-  return clock + *fraction;
-}
-
-// "+HH", "+HHMM", "+HH:MM"; nothing when it is none of them.
-std::optional<minutes> read_offset(Reader& reader, int sign) {
-  const auto hours = reader.digits(2);
-  if (!hours) return std::nullopt;
-  int rest = 0;
-  const bool colon = reader.accept(':');
-  if (colon || reader.digit_follows()) {
-    const auto read = reader.digits(2);
-    if (!read || *read > 59) return std::nullopt;
-    rest = *read;
-  }
-  if (*hours > 23) return std::nullopt;
-  return minutes{sign * (*hours * 60 + rest)};
-}
-
-std::optional<minutes> read_zone(Reader& reader) {
-  if (reader.accept('Z') || reader.accept('z') || reader.accept("UTC") || reader.accept("GMT")) return minutes{0};
-  if (reader.accept('+')) return read_offset(reader, 1);
-  if (reader.accept('-')) return read_offset(reader, -1);
-  return std::nullopt;
+std::optional<std::chrono::sys_days> day_of(const std::tm& parts) {
+  const auto date = std::chrono::year(parts.tm_year + 1900) / (parts.tm_mon + 1) / parts.tm_mday;
+  return date.ok() && date.year() >= std::chrono::year(1) ? std::optional<std::chrono::sys_days>(date) : std::nullopt;
 }
 
 }  // namespace
 
 std::optional<WrittenTime> parse_written_time(std::string_view text) {
-  while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
-  while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
-  Reader reader(text);
-  const auto date = read_date(reader);
-  if (!date) return std::nullopt;
-  WrittenTime written{.at = WallTime{*date}};
-  if (reader.at_end()) return written;
-  if (!reader.accept('T') && !reader.accept('t') && !reader.skip_blanks()) return std::nullopt;
-  const auto clock = read_clock(reader);
-  if (!clock) return std::nullopt;
-  written.at += *clock;
-  reader.skip_blanks();
-  if (reader.at_end()) return written;
-  const auto offset = read_zone(reader);
-  if (!offset || !reader.at_end()) return std::nullopt;
-  written.at -= *offset;
-  written.offset = offset;
-  return written;
+  const std::string whole(text.substr(0, text.find_last_not_of(' ') + 1));
+  const char *rest = whole.c_str(), *end = rest + whole.size();
+  const auto skip_blanks = [&] {
+    const std::size_t blanks = std::strspn(rest, " ");
+    rest += blanks;
+    return blanks > 0;
+  };
+  std::tm parts{};
+  skip_blanks();
+  const auto day = take(rest, {{"%Y-%m-%d", 10}, {"%Y%m%d", 8}}, parts) ? day_of(parts) : std::nullopt;
+  if (!day) return std::nullopt;
+  if (rest == end) return WrittenTime{.at = *day};
+  if (!take(rest, {{"T", 1}, {"t", 1}}, parts) && !skip_blanks()) return std::nullopt;
+  const bool has_seconds = take(rest, {{"%H:%M:%S", 8}, {"%H%M%S", 6}}, parts);
+  if (has_seconds ? parts.tm_sec > 59 : !take(rest, {{"%H:%M", 5}, {"%H%M", 4}}, parts)) return std::nullopt;
+  WallTime at = *day + std::chrono::hours(parts.tm_hour) + minutes(parts.tm_min) + std::chrono::seconds(parts.tm_sec);
+  if (has_seconds && (*rest == '.' || *rest == ',') && is_digit(rest[1])) {
+    for (microseconds unit(100'000); is_digit(*++rest); unit /= 10) at += (*rest - '0') * unit;
+  }
+  skip_blanks();
+  if (rest == end) return WrittenTime{.at = at};
+  take(rest, {{"%z", 6}, {"%z", 5}, {"%z", 3}, {"Z", 1}, {"z", 1}, {"UTC", 3}, {"GMT", 3}}, parts);
+  const minutes offset(parts.tm_gmtoff / 60);
+  if (rest != end || std::chrono::abs(offset) >= std::chrono::days(1)) return std::nullopt;
+  return WrittenTime{at - offset, offset};
 }
 
 std::optional<WallTime> parse_timestamp(std::string_view text) {
@@ -142,17 +70,13 @@ std::optional<WallTime> parse_timestamp(std::string_view text) {
   return written->at;
 }
 
+std::tm in_utc(WallTime time) { return fmt::gmtime(std::time_t{std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count()}); }
+
 std::string format_timestamp(WallTime time, minutes offset, char separator) {
-  const auto local = time + offset;
-  const auto day = std::chrono::floor<std::chrono::days>(local);
-  const std::chrono::year_month_day date{day};
-  const std::chrono::hh_mm_ss clock{local - day};
-  const auto micros = std::chrono::duration_cast<microseconds>(clock.subseconds()).count();
-  const auto distance = offset < minutes{0} ? -offset : offset;
-  return fmt::format("{:04}-{:02}-{:02}{}{:02}:{:02}:{:02}{}{}{:02}:{:02}", static_cast<int>(date.year()),
-                     static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), separator, clock.hours().count(),
-                     clock.minutes().count(), clock.seconds().count(), micros ? fmt::format(".{:06}", micros) : "",
-                     offset < minutes{0} ? '-' : '+', distance.count() / 60, distance.count() % 60);
+  const auto micros = (time - std::chrono::floor<std::chrono::seconds>(time)).count();
+  const auto distance = std::chrono::abs(offset).count();
+  return fmt::format("{0:%Y-%m-%d}{1}{0:%H:%M:%S}{2}{3}{4:02}:{5:02}", in_utc(time + offset), separator, micros ? fmt::format(".{:06}", micros) : "",
+                     offset < minutes{0} ? '-' : '+', distance / 60, distance % 60);
 }
 
 }  // namespace matriarch::model

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <ctime>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,6 +25,9 @@ struct WrittenTime {
 // "2030-03-04", "20300304", then "T" or blanks, then "HH:MM[:SS[.f]]" or "HHMM[SS]", then "Z", "UTC", "GMT", "+HH",
 // "+HHMM" or "+HH:MM". Digits beyond microseconds are cut off. Anything else, and dates that do not exist, are nothing.
 std::optional<WrittenTime> parse_written_time(std::string_view text);
+
+// For fmt, which prints a time point in the local zone.
+std::tm in_utc(WallTime time);
 
 // "2026-07-30T12:00:00+00:00"; six digits of fraction only when there is one.
 std::string format_timestamp(WallTime time, std::chrono::minutes offset = std::chrono::minutes{0}, char separator = 'T');

@@ -1,10 +1,12 @@
 #include "rest/answer.hpp"
 
 #include <algorithm>
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include "model/json_text.hpp"
 #include "model/letter_case.hpp"
+#include "model/timestamp.hpp"
 #include "model/version.hpp"
 
 namespace matriarch::rest {
@@ -61,14 +63,7 @@ std::string server_name(const model::RestSettings& settings) {
 
 // RFC 9110, 5.6.7: names are English whatever the locale.
 std::string http_date(model::WallTime at) {
-  static constexpr const char* kDays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-  static constexpr const char* kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  const auto day = std::chrono::floor<std::chrono::days>(at);
-  const std::chrono::year_month_day date{day};
-  const std::chrono::hh_mm_ss clock{std::chrono::floor<std::chrono::seconds>(at) - day};
-  return fmt::format("{}, {:02} {} {:04} {:02}:{:02}:{:02} GMT", kDays[std::chrono::weekday{day}.c_encoding()],
-                     static_cast<unsigned>(date.day()), kMonths[static_cast<unsigned>(date.month()) - 1], static_cast<int>(date.year()),
-                     clock.hours().count(), clock.minutes().count(), clock.seconds().count());
+  return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", model::in_utc(at));
 }
 
 void set_header(std::vector<net::Header>& headers, const std::string& name, const std::string& value) {

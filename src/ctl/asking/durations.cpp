@@ -10,7 +10,8 @@ namespace {
 
 constexpr std::string_view kDigits = "0123456789.";
 
-// PostgreSQL's units, "m" for minutes, and one after the other: "1h30m".
+}  // namespace
+
 std::optional<double> seconds_in(std::string_view text) {
   if (const auto whole = model::parse_real(text, "s")) return whole;
   if (text.empty()) return std::nullopt;
@@ -27,8 +28,6 @@ std::optional<double> seconds_in(std::string_view text) {
   }
   return seconds;
 }
-
-}  // namespace
 
 model::Milliseconds duration_of(const Arguments& arguments, const char* option, const std::optional<std::string>& text, model::Milliseconds preset) {
   if (!text) return preset;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 namespace matriarch::ctl {
@@ -15,14 +16,6 @@ std::tm broken_down(model::WallTime at) {
   std::tm parts{};
   ::localtime_r(&when, &parts);
   return parts;
-}
-
-std::string format(LocalTime local) {
-  const auto day = std::chrono::floor<std::chrono::days>(local);
-  const std::chrono::year_month_day date{day};
-  const std::chrono::hh_mm_ss clock{std::chrono::floor<seconds>(local - day)};
-  return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02}", static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
-                     static_cast<unsigned>(date.day()), clock.hours().count(), clock.minutes().count(), clock.seconds().count());
 }
 
 }  // namespace
@@ -50,7 +43,7 @@ bool is_local_abbreviation(std::string_view text) {
   return text == std::string_view(::tzname[0]) || text == std::string_view(::tzname[1]);
 }
 
-std::string stamp(model::WallTime at) { return format(to_local(at)); }
+std::string stamp(model::WallTime at) { return fmt::format("{:%Y-%m-%d %H:%M:%S}", broken_down(at)); }
 
 std::string stamp_with_fraction(model::WallTime at) {
   const auto fraction = at - std::chrono::floor<seconds>(at);

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <ctime>
 #include <fmt/format.h>
 #include <vector>
 
+#include "ctl/asking/durations.hpp"
 #include "ctl/asking/local_zone.hpp"
 #include "model/letter_case.hpp"
 
@@ -46,51 +48,25 @@ std::optional<int> number(std::string_view text) {
   return value;
 }
 
-// The index of a name given whole or by its first three letters.
-template <std::size_t N>
-std::optional<unsigned> index_of(const std::array<std::string_view, N>& names, std::string_view word) {
-  for (unsigned i = 0; i < N; ++i) {
-    if (word == names[i] || word == names[i].substr(0, 3)) return i;
+// By the first format that reads all of the word. Names are English, since no locale is ever set.
+std::optional<std::tm> read_as(const std::string& word, std::initializer_list<const char*> formats) {
+  for (const char* format : formats) {
+    if (std::tm parts{}; ::strptime(word.c_str(), format, &parts) == word.c_str() + word.size()) return parts;
   }
   return std::nullopt;
 }
-constexpr std::array<std::string_view, 12> kMonths{"january", "february", "march", "april", "may", "june", "july", "august", "september", "october", "november", "december"};
-constexpr std::array<std::string_view, 7> kWeekdays{"sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"};
 
 std::optional<std::chrono::local_days> date_of(int year, unsigned month, int day) {
   if (year < 1000 || year > 9999 || day < 1 || day > 31) return std::nullopt;
-  const std::chrono::year_month_day date{std::chrono::year{year}, std::chrono::month{month}, std::chrono::day{static_cast<unsigned>(day)}};
-  if (!date.ok()) return std::nullopt;
-  return std::chrono::local_days{date};
+  const auto date = std::chrono::year{year} / std::chrono::month{month} / day;
+  return date.ok() ? std::optional<std::chrono::local_days>(date) : std::nullopt;
 }
 
 // "4:32", "04:32:31", "4:32pm", "10am"; a bare number is none.
-std::optional<microseconds> clock_of(std::string word, std::optional<std::string> suffix) {
-  int afternoon = -1;
-  for (const std::string_view mark : {"am", "pm"}) {
-    if (suffix == mark) afternoon = mark == "pm";
-    if (!suffix && word.size() > 2 && word.ends_with(mark)) {
-      afternoon = mark == "pm";
-      word.resize(word.size() - 2);
-    }
-  }
-  std::vector<int> parts;
-  for (std::string_view rest = word;;) {
-    const auto colon = rest.find(':');
-    const auto part = number(rest.substr(0, colon));
-    if (!part || rest.substr(0, colon).size() > 2) return std::nullopt;
-    parts.push_back(*part);
-    if (colon == std::string_view::npos) break;
-    rest.remove_prefix(colon + 1);
-  }
-  if (parts.size() > 3 || (parts.size() == 1 && afternoon < 0)) return std::nullopt;
-  parts.resize(3);
-  if (afternoon >= 0) {
-    if (parts[0] < 1 || parts[0] > 12) return std::nullopt;
-    parts[0] = parts[0] % 12 + 12 * afternoon;
-  }
-  if (parts[0] > 23 || parts[1] > 59 || parts[2] > 59) return std::nullopt;
-  return std::chrono::hours{parts[0]} + minutes{parts[1]} + std::chrono::seconds{parts[2]};
+std::optional<microseconds> clock_of(const std::string& word) {
+  const auto parts = read_as(word, {"%H:%M", "%H:%M:%S", "%I%p", "%I:%M%p", "%I:%M:%S%p"});
+  if (!parts || parts->tm_sec > 59) return std::nullopt;
+  return std::chrono::hours{parts->tm_hour} + minutes{parts->tm_min} + std::chrono::seconds{parts->tm_sec};
 }
 
 // The three numbers between two separators.
@@ -155,11 +131,11 @@ class TimeWords {
       bool is_new = true;
       if (*date) is_new = put(date_, **date);
       else if (word == "today" || word == "tomorrow") is_new = put(days_ahead_, word == "tomorrow" ? 1 : 0);
-      else if (const auto weekday = index_of(kWeekdays, word)) is_new = put(weekday_, std::chrono::weekday{*weekday});
-      else if (const auto month = index_of(kMonths, word)) is_new = put(month_, *month + 1);
+      else if (const auto weekday = read_as(word, {"%a"})) is_new = put(weekday_, std::chrono::weekday{static_cast<unsigned>(weekday->tm_wday)});
+      else if (const auto month = read_as(word, {"%b"})) is_new = put(month_, static_cast<unsigned>(month->tm_mon + 1));
       else if (const auto offset = offset_of(word)) is_new = put(offset_, *offset);
       else if (is_local_zone(word)) is_new = true;
-      else if (const auto clock = clock_of(word, has_suffix ? std::optional(words[i + 1]) : std::nullopt)) {
+      else if (const auto clock = clock_of(has_suffix ? word + words[i + 1] : word)) {
         is_new = put(clock_, *clock);
         if (has_suffix) ++i;
       } else if (const auto value = number(word.ends_with('.') ? word.substr(0, word.size() - 1) : word)) is_new = *value > 31 ? put(year_, *value) : put(day_, *value);
@@ -212,25 +188,12 @@ std::expected<WrittenTime, std::string> at_local(LocalTime local) {
   return WrittenTime{moments.front(), offset_at(moments.front())};
 }
 
-// "+30m", "+2h", "+1d", "+45s", "+1h30m".
+// "30m", "2h", "1d", "45s", "1h30m". A bare number would be a zone.
 std::optional<microseconds> interval_of(std::string_view text) {
-  std::chrono::seconds total{0};
-  if (text.empty()) return std::nullopt;
-  while (!text.empty()) {
-    const auto digits = std::min(text.find_first_not_of("0123456789"), text.size());
-    const auto count = number(text.substr(0, digits));
-    if (!count || *count > kFarthest.count() || digits == text.size()) return std::nullopt;
-    switch (text[digits]) {
-      case 's': total += std::chrono::seconds{*count}; break;
-      case 'm': total += minutes{*count}; break;
-      case 'h': total += std::chrono::hours{*count}; break;
-      case 'd': total += std::chrono::days{*count}; break;
-      default: return std::nullopt;
-    }
-    text.remove_prefix(digits + 1);
-  }
-  if (total > kFarthest) return std::nullopt;
-  return total;
+  if (text.empty() || !is_digit(text.front()) || !std::string_view("smhdn").contains(text.back()) || text.contains(' ')) return std::nullopt;
+  const auto seconds = seconds_in(text);
+  if (!seconds || std::chrono::duration<double>(*seconds) > kFarthest) return std::nullopt;
+  return std::chrono::round<microseconds>(std::chrono::duration<double>(*seconds));
 }
 
 std::optional<WrittenTime> relative_or_epoch(std::string_view text, model::WallTime now) {

@@ -1,7 +1,6 @@
 #include "rules/engine/schedule.hpp"
 
 #include <chrono>
-#include <fmt/chrono.h>
 
 #include "rules/engine/facts.hpp"
 
@@ -25,14 +24,6 @@ Schedule judge_schedule(const Situation& s, model::WallTime at) {
 model::Instant instant_of(const Situation& s, model::WallTime at) {
   const microseconds ahead = std::clamp<microseconds>(at - s.seen.wall_now, microseconds(0), std::chrono::hours(24));
   return s.seen.now + ahead;
-}
-
-std::string iso8601(model::WallTime at) {
-  const auto whole = floor<seconds>(at);
-  const auto fraction = (at - whole).count();
-  const std::time_t since_epoch = std::chrono::system_clock::to_time_t(std::chrono::time_point_cast<std::chrono::system_clock::duration>(whole));
-  const std::string text = fmt::format("{:%Y-%m-%dT%H:%M:%S}", fmt::gmtime(since_epoch));
-  return fraction ? fmt::format("{}.{:06}+00:00", text, fraction) : text + "+00:00";
 }
 
 }  // namespace matriarch::rules

@@ -13,6 +13,5 @@ enum class Schedule {
 Schedule judge_schedule(const Situation& s, model::WallTime at);
 // The instant at which `at` will be there by the wall clock as it goes now.
 model::Instant instant_of(const Situation& s, model::WallTime at);
-std::string iso8601(model::WallTime at);  // "2026-08-01T03:00:00+00:00", microseconds only if there are any
 
 }  // namespace matriarch::rules

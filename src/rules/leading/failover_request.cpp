@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "model/timestamp.hpp"
 #include "rules/election/catch_up.hpp"
 #include "rules/election/failover_slots.hpp"
 #include "rules/election/successors.hpp"
@@ -34,7 +35,7 @@ Plan await_schedule(const Situation& s) { return {.wake_at = instant_of(s, *requ
 
 bool is_stale(const Situation& s) { return request(s).scheduled_at && judge_schedule(s, *request(s).scheduled_at) == Schedule::kStale; }
 Plan drop_stale(const Situation& s) {
-  const std::string at = iso8601(*request(s).scheduled_at);
+  const std::string at = model::format_timestamp(*request(s).scheduled_at);
   Plan plan = drop(s, {fmt::format("Found a stale {} value, cleaning up: {}", verb(s), at)});
   plan.actions.emplace_back(model::RecordEvent{"schedule_missed", {{"action", std::string(verb(s))}, {"at", at}}});
   return plan;

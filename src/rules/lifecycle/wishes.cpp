@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "model/timestamp.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
 #include "rules/engine/schedule.hpp"
@@ -138,7 +139,7 @@ bool schedule_is_stale(const Situation& s) {
   return s.memory.scheduled_restart && judge_schedule(s, s.memory.scheduled_restart->time.at) == Schedule::kStale;
 }
 Plan forget_stale(const Situation& s) {
-  const std::string at = iso8601(s.memory.scheduled_restart->time.at);
+  const std::string at = model::format_timestamp(s.memory.scheduled_restart->time.at);
   return {.actions = {model::RecordEvent{"schedule_missed", {{"action", "restart"}, {"at", at}}}},
           .memory = remembering(s, [](Memory& memory) { memory.scheduled_restart.reset(); }),
           .notes = {fmt::format("Found a stale restart value, cleaning up: {}", at)}};
