@@ -25,69 +25,12 @@
 
 #include "system/fd.hpp"
 #include "system/file.hpp"
+#include "system/netlink.hpp"
 
 namespace matriarch::system {
 namespace {
 
 constexpr std::array<unsigned long, 2> kNetworkRights{CAP_NET_ADMIN, CAP_NET_RAW};
-
-template <typename T>
-std::string as_bytes(const T& value) {
-  return {reinterpret_cast<const char*>(&value), sizeof value};
-}
-
-// What is missing is zero.
-template <typename T>
-T from_bytes(std::string_view bytes) {
-  T value{};
-  bytes.copy(reinterpret_cast<char*>(&value), sizeof value);
-  return value;
-}
-
-std::string_view beyond(std::string_view bytes, std::size_t count) {
-  return bytes.substr(std::min(count, bytes.size()));
-}
-
-// REQUIRES: the size of `value` is a multiple of four.
-std::string attribute(std::uint16_t type, std::string_view value) {
-  return as_bytes(rtattr{static_cast<std::uint16_t>(sizeof(rtattr) + value.size()), type}).append(value);
-}
-
-std::string_view attribute_in(std::string_view attributes, std::uint16_t type) {
-  for (rtattr head{}; attributes.size() >= sizeof head; attributes = beyond(attributes, RTA_ALIGN(head.rta_len))) {
-    head = from_bytes<rtattr>(attributes);
-    if (head.rta_len < sizeof head) break;
-    if (head.rta_type == type) return attributes.substr(sizeof head, head.rta_len - sizeof head);
-  }
-  return {};
-}
-
-// One request of netlink(7), and the bodies of its answers. The kernel answers within the call, so nothing is
-// awaited.
-SystemResult<std::vector<std::string>> ask_kernel(std::uint16_t type, int flags, const std::string& body,
-                                                  int protocol = NETLINK_ROUTE) {
-  const Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol));
-  nlmsghdr head{.nlmsg_len = static_cast<std::uint32_t>(sizeof head + body.size()),
-                .nlmsg_type = type,
-                .nlmsg_flags = static_cast<std::uint16_t>(flags | NLM_F_REQUEST)};
-  const std::string request = as_bytes(head) + body;
-  if (!socket || ::send(socket.get(), request.data(), request.size(), 0) < 0) return failed("netlink");
-  std::vector<std::string> answers;
-  for (std::string buffer(32 << 10, '\0');;) {
-    const ssize_t size = ::recv(socket.get(), buffer.data(), buffer.size(), 0);
-    if (size < 0) return failed("netlink");
-    for (std::string_view rest(buffer.data(), static_cast<std::size_t>(size)); rest.size() >= sizeof head;
-         rest = beyond(rest, NLMSG_ALIGN(head.nlmsg_len))) {
-      head = from_bytes<nlmsghdr>(rest);
-      if (head.nlmsg_len < sizeof head) return failed_with(EBADMSG, "netlink");
-      const auto answer = rest.substr(sizeof head, head.nlmsg_len - sizeof head);
-      const bool is_last = head.nlmsg_type == NLMSG_ERROR || head.nlmsg_type == NLMSG_DONE;
-      if (is_last && from_bytes<int>(answer) < 0) return failed_with(-from_bytes<int>(answer), "netlink");
-      if (is_last) return answers;
-      answers.emplace_back(answer);
-    }
-  }
-}
 
 template <typename Address>
 SystemResult<void> send_packet(const Fd& socket, const std::string& packet, const Address& to) {

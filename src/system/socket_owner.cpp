@@ -1,10 +1,8 @@
 #include "system/socket_owner.hpp"
 
 #include <linux/inet_diag.h>
-#include <linux/netlink.h>
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
-#include <unistd.h>
 
 #include <array>
 #include <cstdint>
@@ -13,7 +11,7 @@
 #include <memory>
 #include <string>
 
-#include "system/fd.hpp"
+#include "system/netlink.hpp"
 
 namespace matriarch::system {
 namespace {
@@ -50,42 +48,20 @@ std::optional<unsigned> owner_if_held(unsigned owner, unsigned long inode) {
 
 // One question about one socket: its cost does not grow with their number.
 Answer ask_by_netlink(const End& end, const End& other) {
-  const Fd socket(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
-  if (!socket) return {};
-  struct {
-    nlmsghdr header;
-    inet_diag_req_v2 body;
-  } request{};
-  request.header = {.nlmsg_len = sizeof request,
-                    .nlmsg_type = SOCK_DIAG_BY_FAMILY,
-                    .nlmsg_flags = NLM_F_REQUEST,
-                    .nlmsg_seq = 0,
-                    .nlmsg_pid = 0};
-  request.body.sdiag_family = end.is_v4 ? AF_INET : AF_INET6;
-  request.body.sdiag_protocol = IPPROTO_TCP;
-  request.body.idiag_states = ~0u;
-  auto& id = request.body.id;
+  inet_diag_req_v2 request{.sdiag_protocol = IPPROTO_TCP, .idiag_states = ~0U};
+  request.sdiag_family = end.is_v4 ? AF_INET : AF_INET6;
+  auto& id = request.id;
   id.idiag_sport = end.port;
   id.idiag_dport = other.port;
   std::memcpy(id.idiag_src, end.address.data(), sizeof id.idiag_src);
   std::memcpy(id.idiag_dst, other.address.data(), sizeof id.idiag_dst);
   id.idiag_cookie[0] = id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
-  if (::send(socket.get(), &request, sizeof request, 0) != static_cast<ssize_t>(sizeof request)) return {};
-  alignas(nlmsghdr) std::array<char, 4096> answer{};
-  const auto size =
-      ::recv(socket.get(), answer.data(), answer.size(), MSG_DONTWAIT);  // it is there when send() returns
-  const auto* header = reinterpret_cast<const nlmsghdr*>(answer.data());
-  if (size < static_cast<ssize_t>(sizeof(nlmsghdr)) || header->nlmsg_len > static_cast<std::size_t>(size)) return {};
-  if (header->nlmsg_type == NLMSG_ERROR) {
-    const auto* error = static_cast<const nlmsgerr*>(NLMSG_DATA(header));
-    return {.known = error->error == -ENOENT && size >= static_cast<ssize_t>(NLMSG_LENGTH(sizeof(nlmsgerr)))};
-  }
-  if (header->nlmsg_type != SOCK_DIAG_BY_FAMILY || size < static_cast<ssize_t>(NLMSG_LENGTH(sizeof(inet_diag_msg))))
-    return {};
-  const auto* found = static_cast<const inet_diag_msg*>(NLMSG_DATA(header));
+  const auto answers = ask_kernel(SOCK_DIAG_BY_FAMILY, NLM_F_ACK, as_bytes(request), NETLINK_SOCK_DIAG);
+  if (!answers || answers->empty()) return {.known = !answers && answers.error().code == ENOENT};
+  const auto found = from_bytes<inet_diag_msg>(answers->front());
   // Where no connection fits, the kernel answers with whoever listens there.
-  if (found->id.idiag_dport != other.port) return {.known = true};
-  return {.known = true, .owner = owner_if_held(found->idiag_uid, found->idiag_inode)};
+  if (found.id.idiag_dport != other.port) return {.known = true};
+  return {.known = true, .owner = owner_if_held(found.idiag_uid, found.idiag_inode)};
 }
 
 std::string as_listed(const End& end, bool v6) {
