@@ -9,6 +9,7 @@
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
 #include "model/quantity.hpp"
+#include "model/text.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::rest {
@@ -34,16 +35,6 @@ bool is_present(const json::object& body, std::string_view key) {
   return !value->is_string() || !value->get_string().empty();
 }
 
-std::vector<std::string_view> split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  while (true) {
-    const auto end = text.find(separator);
-    parts.push_back(text.substr(0, end));
-    if (end == std::string_view::npos) return parts;
-    text.remove_prefix(end + 1);
-  }
-}
-
 bool is_position(const json::value& lsn) { return lsn.is_uint64() || (lsn.is_int64() && lsn.get_int64() >= 0); }
 
 bool is_number(std::string_view text) {
@@ -54,7 +45,7 @@ bool is_number(std::string_view text) {
 Checked<int> read_version(const json::value& value) {
   if (!value.is_string()) return unexpected(text(400, "Invalid PostgreSQL version: " + model::comparison_text(value)));
   const std::string version(value.get_string());
-  const auto parts = split(version, '.');
+  const auto parts = model::split(version, '.');
   if (!std::all_of(parts.begin(), parts.end(), is_number)) return unexpected(text(400, "Invalid PostgreSQL version: " + version));
   const auto part = [&](std::size_t index) { return std::min(std::stoi(std::string(parts[index])), 9999); };
   const bool is_modern = part(0) >= 10;

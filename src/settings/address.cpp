@@ -65,12 +65,8 @@ std::optional<std::string> percent_decoded(std::string_view text) {
 
 std::vector<std::string> split_list(std::string_view text) {
   std::vector<std::string> parts;
-  while (true) {
-    const std::size_t comma = text.find(',');
-    parts.emplace_back(trimmed(text.substr(0, comma)));
-    if (comma == std::string_view::npos) return parts;
-    text.remove_prefix(comma + 1);
-  }
+  for (const auto part : model::split(text, ',')) parts.emplace_back(trimmed(part));
+  return parts;
 }
 
 std::optional<model::HostPort> parse_host_port(std::string_view text, std::uint16_t default_port) {

@@ -45,10 +45,4 @@ std::optional<double> parse_real(const json::value& value, std::string_view base
 
 std::string lower_case(std::string_view text) { return model::lower(std::string(text)); }
 
-std::string_view trimmed(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(" \t\r\n");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
-}
-
 }  // namespace matriarch::settings

@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "model/text.hpp"
+
 namespace matriarch::settings {
 
 // Null, false, 0, "" and empty lists and mappings are not truthy.
@@ -24,6 +26,6 @@ std::optional<double> parse_real(const boost::json::value& value, std::string_vi
 inline constexpr std::int64_t kMostInt = 2147483647;
 
 std::string lower_case(std::string_view text);    // ASCII only
-std::string_view trimmed(std::string_view text);  // without blanks, tabs and line breaks at its ends
+using model::trimmed;
 
 }  // namespace matriarch::settings

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "model/text.hpp"
+
 namespace matriarch::settings {
 namespace {
 
@@ -150,17 +152,6 @@ json::value to_integer(std::string_view digits, int base, bool negative) {
   return static_cast<std::int64_t>(~magnitude + 1);
 }
 
-std::vector<std::string> split_at_colons(const std::string& text) {
-  std::vector<std::string> parts;
-  std::size_t from = 0;
-  for (std::size_t colon = text.find(':'); colon != std::string::npos; colon = text.find(':', from)) {
-    parts.push_back(text.substr(from, colon - from));
-    from = colon + 1;
-  }
-  parts.push_back(text.substr(from));
-  return parts;
-}
-
 double to_double(const std::string& text) {
   double number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
@@ -170,7 +161,7 @@ double to_double(const std::string& text) {
 // 190:20:30 is (190 * 60 + 20) * 60 + 30.
 double base_60(const std::string& text) {
   double number = 0;
-  for (const std::string& part : split_at_colons(text)) number = number * 60 + to_double(part);
+  for (const auto part : model::split(text, ':')) number = number * 60 + to_double(std::string(part));
   return number;
 }
 

@@ -4,18 +4,16 @@
 #include <fmt/format.h>
 #include <vector>
 
+#include "model/text.hpp"
+
 namespace matriarch::ctl {
 namespace {
 
 constexpr std::size_t kContext = 3;
 
 std::vector<std::string_view> lines_of(std::string_view text) {
-  std::vector<std::string_view> lines;
-  while (!text.empty()) {
-    const auto end = text.find('\n');
-    lines.push_back(text.substr(0, end));
-    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-  }
+  auto lines = model::split(text, '\n');
+  if (lines.back().empty()) lines.pop_back();
   return lines;
 }
 

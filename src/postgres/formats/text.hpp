@@ -6,12 +6,13 @@
 #include <string_view>
 #include <vector>
 
+#include "model/text.hpp"
+
 namespace matriarch::postgres {
 
 std::string_view trim(std::string_view text);
 std::string to_lower(std::string_view text);  // ASCII only, as PostgreSQL compares names of settings
-// The parts between separators, empty ones included; an empty text has one empty part.
-std::vector<std::string_view> split(std::string_view text, char separator);
+using model::split;
 std::vector<std::string_view> lines_of(std::string_view text);  // without their ends; a missing last newline is fine
 std::string one_line(std::string_view message);  // "; " between its lines: libpq's messages have several, and an end of line at their end
 // The whole text as an unsigned or signed number in that base; nothing when anything else is in it or it does not fit.

@@ -4,13 +4,6 @@
 
 namespace matriarch::store::layout {
 
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n\f\v";
-  const auto first = text.find_first_not_of(kBlanks);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
-}
-
 std::optional<std::uint64_t> decimal(std::string_view text) {
   text = trimmed(text);
   std::uint64_t number = 0;

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "model/lsn.hpp"
+#include "model/text.hpp"
 
 namespace matriarch::store::layout {
 
@@ -21,6 +22,6 @@ std::optional<std::uint64_t> natural(const boost::json::value& value);
 std::optional<std::uint64_t> natural_or_text(const boost::json::value& value);
 
 // `text` without blanks at both ends.
-std::string_view trimmed(std::string_view text);
+using model::trimmed;
 
 }  // namespace matriarch::store::layout
