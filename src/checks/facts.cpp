@@ -169,8 +169,7 @@ Facts as_if_resumed(Facts facts) {
   if (!facts.cluster.config || !model::modes_of(facts.cluster).paused) return facts;
   boost::json::object& document = facts.cluster.config->document;
   document.erase("pause");
-  if (auto* ours = document.if_contains("matriarch"); ours != nullptr && ours->is_object())
-    ours->get_object().erase("paused_primary");
+  if (auto* ours = model::section_at(document, "matriarch")) ours->erase("paused_primary");
   for (auto& [name, member] : facts.cluster.members) member.paused = false;
   return facts;
 }

@@ -3,6 +3,7 @@
 
 #include "host/this_machine.hpp"
 #include "main/programs.hpp"
+#include "model/json_fields.hpp"
 #include "node/configuration/configuration.hpp"
 #include "settings/local.hpp"
 #include "settings/validate.hpp"
@@ -16,8 +17,7 @@ namespace {
 
 // As it was read, with the one key that Patroni adds.
 void print_configuration(boost::json::object tree) {
-  auto* postgresql = tree.if_contains("postgresql");
-  if (postgresql != nullptr && postgresql->is_object()) postgresql->get_object().insert(std::pair("bin_dir", ""));
+  if (auto* postgresql = model::section_at(tree, "postgresql")) postgresql->insert(std::pair("bin_dir", ""));
   std::fputs(settings::to_yaml(tree).c_str(), stdout);
 }
 

@@ -37,4 +37,19 @@ const boost::json::value* find_by_path(JsonFields fields, std::string_view path)
   return dot == std::string_view::npos || value == nullptr ? value : find_by_path(*value, path.substr(dot + 1));
 }
 
+std::string text_by_path(JsonFields fields, std::string_view path) {
+  const auto* found = find_by_path(fields, path);
+  return found != nullptr && found->is_string() ? std::string(found->get_string()) : "";
+}
+
+boost::json::object* section_at(boost::json::object& tree, std::string_view key) {
+  auto* value = tree.if_contains(key);
+  return value != nullptr ? value->if_object() : nullptr;
+}
+
+boost::json::object& make_section(boost::json::object& tree, std::string_view key) {
+  auto& value = tree[key];
+  return value.is_object() ? value.get_object() : value.emplace_object();
+}
+
 }  // namespace matriarch::model

@@ -30,6 +30,11 @@ std::string text_at(JsonFields fields, std::string_view key);
 bool flag_at(JsonFields fields, std::string_view key, bool otherwise = false);
 // By a path with dots, as in "postgresql.parameters". Unlike value_at, it tells a null from what is missing.
 const boost::json::value* find_by_path(JsonFields fields, std::string_view path);
+std::string text_by_path(JsonFields fields, std::string_view path);
+
+// To change an object within another. Null where there is none; the second makes one there.
+boost::json::object* section_at(boost::json::object& tree, std::string_view key);
+boost::json::object& make_section(boost::json::object& tree, std::string_view key);
 
 // A number that fits into T, or anything else that json_codec.hpp reads: an optional, a list of texts, a struct.
 template <typename T>

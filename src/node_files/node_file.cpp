@@ -85,11 +85,6 @@ json::object bootstrap_section(Pace pace) {
           {"initdb", initdb_options({})}};
 }
 
-json::object* section_of(json::object& tree, std::string_view name) {
-  auto* value = tree.if_contains(name);
-  return value != nullptr && value->is_object() ? &value->get_object() : nullptr;
-}
-
 std::string host_in(const json::object* section, std::string_view key) {
   const auto address = settings::parse_host_port(model::text_at(section, key), 1);
   return address ? address->host : std::string();
@@ -102,7 +97,7 @@ void move_address(json::object* section, std::string_view key, const std::string
 }
 
 void name_peers(json::object& tree, const json::array& peers) {
-  if (auto* embedded = section_of(tree, "embedded")) (*embedded)["peers"] = peers;
+  if (auto* embedded = model::section_at(tree, "embedded")) (*embedded)["peers"] = peers;
 }
 
 }  // namespace
@@ -163,8 +158,8 @@ json::object another_node(const json::object& own, const Place& place, const jso
   tree.erase("bootstrap");  // read when a cluster is made
   tree.erase("tags");
   tree["name"] = place.name;
-  auto *api = section_of(tree, "restapi"), *embedded = section_of(tree, "embedded"),
-       *postgresql = section_of(tree, "postgresql");
+  auto *api = model::section_at(tree, "restapi"), *embedded = model::section_at(tree, "embedded"),
+       *postgresql = model::section_at(tree, "postgresql");
   const std::string from = host_in(api, "connect_address");
   for (auto* section : {api, postgresql}) {
     move_address(section, "connect_address", from, place.address);
@@ -173,14 +168,14 @@ json::object another_node(const json::object& own, const Place& place, const jso
   for (const char* key : {"advertise", "listen", "client_listen"}) move_address(embedded, key, from, place.address);
   if (postgresql != nullptr && !place.data_dir.empty()) (*postgresql)["data_dir"] = place.data_dir;
   if (postgresql != nullptr && !place.bin_dir.empty()) (*postgresql)["bin_dir"] = place.bin_dir;
-  if (auto* ours = section_of(tree, "matriarch")) ours->erase("memory");
+  if (auto* ours = model::section_at(tree, "matriarch")) ours->erase("memory");
   name_peers(tree, peers);
   return tree;
 }
 
 void begin_second_site(json::object& configuration, json::object dynamic) {
   name_peers(configuration, {});
-  if (auto* ours = section_of(configuration, "matriarch")) {
+  if (auto* ours = model::section_at(configuration, "matriarch")) {
     for (const char* of_first_site : {"vip", "pgbouncer"}) ours->erase(of_first_site);
   }
   configuration["bootstrap"].emplace_object()["dcs"] = std::move(dynamic);
@@ -188,7 +183,7 @@ void begin_second_site(json::object& configuration, json::object dynamic) {
 
 void set_memory(json::object& configuration, const Place& place) {
   if (place.memory == 0) return;
-  if (section_of(configuration, "matriarch") == nullptr) configuration["matriarch"].emplace_object();
+  if (model::section_at(configuration, "matriarch") == nullptr) configuration["matriarch"].emplace_object();
   const std::int64_t megabytes = place.memory >> 20;
   configuration.at("matriarch").as_object()["memory"] =
       megabytes % 1024 == 0 ? fmt::format("{}GB", megabytes / 1024) : fmt::format("{}MB", megabytes);
@@ -203,8 +198,8 @@ void derive_parameters(json::object& configuration, int cores) {
 void listen_on_kind_of(const std::string& address, json::object& configuration) {
   if (!address.contains(':')) return;
   for (const char* name : {"restapi", "embedded"})
-    move_address(section_of(configuration, name), "listen", "0.0.0.0", "::");
-  move_address(section_of(configuration, "postgresql"), "listen", "0.0.0.0", "*");
+    move_address(model::section_at(configuration, name), "listen", "0.0.0.0", "::");
+  move_address(model::section_at(configuration, "postgresql"), "listen", "0.0.0.0", "*");
 }
 
 std::set<std::uint16_t> ports_in(const json::object& configuration) {
@@ -221,7 +216,7 @@ std::set<std::uint16_t> ports_in(const json::object& configuration) {
 }
 
 void move_port(json::object& configuration, std::uint16_t port) {
-  auto* postgresql = section_of(configuration, "postgresql");
+  auto* postgresql = model::section_at(configuration, "postgresql");
   for (const char* key : {"listen", "connect_address"}) {
     if (const auto host = host_in(postgresql, key); !host.empty())
       (*postgresql)[key] = model::host_and_port({host, port});
@@ -235,7 +230,7 @@ json::object witness(const json::object& own, const Place& place, const json::ar
     if (const auto* value = all.if_contains(key)) tree[key] = *value;
   }
   // For `status` and `list` on its host.
-  if (const std::string authority = model::text_at(section_of(tree, "embedded"), "cafile"); !authority.empty())
+  if (const std::string authority = model::text_at(model::section_at(tree, "embedded"), "cafile"); !authority.empty())
     tree["ctl"] = json::object{{"cacert", authority}};
   return tree;
 }
@@ -249,17 +244,17 @@ std::map<std::string, std::string> credential_files(const json::object& configur
   // Servers send their authority along, so that a new node can compare it with its token.
   const std::string chain = credentials.certificate + credentials.authority.certificate;
   for (const char* name : {"restapi", "embedded"}) {
-    const auto* section = section_of(tree, name);
+    const auto* section = model::section_at(tree, name);
     put(model::text_at(section, "certfile"), chain);
     put(model::text_at(section, "keyfile"), credentials.key);
     put(model::text_at(section, "cafile"), credentials.authority.certificate);
   }
-  auto* postgresql = section_of(tree, "postgresql");
-  const auto* parameters = postgresql != nullptr ? section_of(*postgresql, "parameters") : nullptr;
+  auto* postgresql = model::section_at(tree, "postgresql");
+  const auto* parameters = postgresql != nullptr ? model::section_at(*postgresql, "parameters") : nullptr;
   put(model::text_at(parameters, "ssl_cert_file"), chain);
   put(model::text_at(parameters, "ssl_key_file"), credentials.key);
   put(model::text_at(parameters, "ssl_ca_file"), credentials.authority.certificate);
-  put(model::text_at(section_of(tree, "matriarch"), "authority_keyfile"), credentials.authority.key);
+  put(model::text_at(model::section_at(tree, "matriarch"), "authority_keyfile"), credentials.authority.key);
   return files;
 }
 

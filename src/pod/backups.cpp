@@ -54,7 +54,7 @@ void begin_backup_file(Pod& pod, const model::Settings& settings) {
 }
 
 bool has_backups(const model::Cluster& cluster) {
-  return !text_in(cluster.configuration(), "matriarch.backup.stanza").empty();
+  return !model::text_by_path(cluster.configuration(), "matriarch.backup.stanza").empty();
 }
 
 bool needs_backup_setup(Pod& pod, const model::Cluster& cluster) {

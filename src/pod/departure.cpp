@@ -10,12 +10,12 @@ using namespace std::chrono_literals;
 
 // The first that an update has replaced already; else the first of all, which is replaced last.
 std::string choose_successor(Pod& pod, const model::Cluster& cluster) {
-  const std::string revision = text_in(pod.api.get("statefulsets", pod.release), "status.updateRevision");
+  const std::string revision = model::text_by_path(pod.api.get("statefulsets", pod.release), "status.updateRevision");
   std::vector<json::object> siblings = pod.ready_siblings();
   std::ranges::stable_partition(siblings,
                                 [&](const auto& one) { return label_of(one, "controller-revision-hash") == revision; });
   for (const json::object& sibling : siblings) {
-    const model::Member* member = cluster.find(model::MemberName(text_in(sibling, "metadata.name")));
+    const model::Member* member = cluster.find(model::MemberName(model::text_by_path(sibling, "metadata.name")));
     if (member != nullptr && member->is_running() && !member->tags.nofailover()) return member->name.text;
   }
   throw Failure("no Pod that stays is ready to lead");
@@ -41,7 +41,7 @@ void leave(Pod& pod) {
 
 // Else the agent chooses the successor, when it is stopped.
 void hand_over_for_update(Pod& pod) {
-  const std::string revision = text_in(pod.api.get("statefulsets", pod.release), "status.updateRevision");
+  const std::string revision = model::text_by_path(pod.api.get("statefulsets", pod.release), "status.updateRevision");
   if (pod.replicas() < 2 || label_of(pod.api.get("pods", pod.name), "controller-revision-hash") == revision) return;
   if (const auto cluster = pod.cluster(); cluster->is_led_by(model::MemberName(pod.name))) hand_over(pod, *cluster);
 }

@@ -149,7 +149,8 @@ class Follower {
     const json::object set = pod_.api.get("statefulsets", pod_.release);
     if (model::flag_at(cluster.configuration(), "pause"))
       throw Failure(fmt::format("{} waits for the end of the pause", what));
-    if (!all_serve(pod_, cluster) || text_in(set, "status.currentRevision") != text_in(set, "status.updateRevision"))
+    if (!all_serve(pod_, cluster) ||
+        model::text_by_path(set, "status.currentRevision") != model::text_by_path(set, "status.updateRevision"))
       throw Failure(fmt::format("{} waits until all Pods are updated and stream", what));
   }
 

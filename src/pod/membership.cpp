@@ -28,7 +28,7 @@ Identity identity_of(const model::Settings& settings) {
 void require_no_serving_sibling(Pod& pod) {
   if (const auto siblings = pod.ready_siblings(); !siblings.empty())
     throw Failure(fmt::format("{} is ready. If its host is off, wait until Kubernetes knows",
-                              text_in(siblings.front(), "metadata.name")));
+                              model::text_by_path(siblings.front(), "metadata.name")));
 }
 
 // The others are told first: they must not come back as a second cluster.

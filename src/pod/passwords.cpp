@@ -46,7 +46,7 @@ std::string phase_text(const Secret& secret, int phase) {
 int phase_of_others(Pod& pod, const Secret& secret) {
   int lowest = PasswordChange::kDone;
   for (const json::object& sibling : pod.ready_siblings()) {
-    const std::string told = text_in(sibling, fmt::format("metadata.annotations.{}", kPhaseAnnotation));
+    const std::string told = model::text_by_path(sibling, fmt::format("metadata.annotations.{}", kPhaseAnnotation));
     int phase = PasswordChange::kDone;
     while (phase > 0 && told != phase_text(secret, phase)) --phase;
     lowest = std::min(lowest, phase);

@@ -55,7 +55,7 @@ std::vector<json::object> Pod::ready_siblings() {
   std::vector<json::object> siblings;
   for (int ordinal = 0, count = replicas(); ordinal < count; ++ordinal) {
     json::object pod = api.find("pods", name_of(ordinal));
-    if (name_of(ordinal) != name && is_ready(pod) && text_in(pod, "metadata.deletionTimestamp").empty())
+    if (name_of(ordinal) != name && is_ready(pod) && model::text_by_path(pod, "metadata.deletionTimestamp").empty())
       siblings.push_back(std::move(pod));
   }
   return siblings;
@@ -101,11 +101,6 @@ model::Settings own_settings() {
 
 operations::Login own_login(const model::Settings& settings) {
   return operations::Node{settings, {}, {}, {}}.login();
-}
-
-std::string text_in(const json::object& object, std::string_view path) {
-  const json::value* found = model::find_by_path(object, path);
-  return found != nullptr && found->is_string() ? std::string(found->get_string()) : "";
 }
 
 std::string label_of(const json::object& pod, std::string_view label) {

@@ -49,8 +49,6 @@ bool write_own(const std::string& name, const std::string& content);
 model::Settings own_settings();
 operations::Login own_login(const model::Settings& settings);
 
-// `path` has dots, as in "metadata.name".
-std::string text_in(const json::object& object, std::string_view path);
 std::string label_of(const json::object& pod, std::string_view label);
 
 void say(const std::string& text);

@@ -34,7 +34,7 @@ std::string version_of_data(const std::string& data) {
 
 // An image may have several versions, and the next may have another. The data decides, or else the living cluster.
 void choose_programs(Pod& pod, json::object& node) {
-  std::string version = version_of_data(text_in(node, "postgresql.data_dir"));
+  std::string version = version_of_data(model::text_by_path(node, "postgresql.data_dir"));
   const bool must_have_it = !version.empty() || !pod.ready_siblings().empty();
   if (version.empty()) version = pod.noted(kMajorVersion);
   if (version.empty() || model::object_at(pod.values().node, "postgresql").contains("bin_dir")) return;
@@ -52,7 +52,8 @@ bool names_certificate(const json::object& dynamic) {
 // Before the first primary of this chart, only the agent's copy in the data directory tells.
 bool shares_certificate(Pod& pod, const json::object& of_image) {
   if (!pod.values().certificate_secret.empty()) return false;
-  const auto cached = system::read_file(text_in(of_image, "postgresql.data_dir") + "/patroni.dynamic.json", 1U << 22U);
+  const auto cached =
+      system::read_file(model::text_by_path(of_image, "postgresql.data_dir") + "/patroni.dynamic.json", 1U << 22U);
   return cached ? names_certificate(model::JsonFields(model::read_json(*cached)).all())
                 : !pod.noted(kSharedCertificate).empty() && !pod.ready_siblings().empty();
 }

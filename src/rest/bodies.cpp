@@ -30,9 +30,8 @@ Checked<json::object> parse_object(std::string_view body) {
 }
 
 bool is_present(const json::object& body, std::string_view key) {
-  const auto* value = body.if_contains(key);
-  if (!value || value->is_null()) return false;
-  return !value->is_string() || !value->get_string().empty();
+  const json::value& value = model::value_at(body, key);
+  return !value.is_null() && value != "";
 }
 
 bool is_position(const json::value& lsn) { return lsn.is_uint64() || (lsn.is_int64() && lsn.get_int64() >= 0); }

@@ -23,9 +23,9 @@ void remove_other_spellings(boost::json::object& patch, const boost::json::objec
 }  // namespace
 
 boost::json::object normalised_patch(boost::json::object patch, const boost::json::object& document) {
-  auto* section = patch.if_contains("postgresql");
-  if (!section || !section->is_object()) return patch;
-  for (auto& [key, parameters] : section->get_object()) {
+  auto* section = model::section_at(patch, "postgresql");
+  if (!section) return patch;
+  for (auto& [key, parameters] : *section) {
     if (key.starts_with("parameters") && parameters.is_object())
       remove_other_spellings(parameters.get_object(), model::object_at(model::object_at(document, "postgresql"), key));
   }

@@ -1,5 +1,6 @@
 #include "rest/own_documents.hpp"
 
+#include "model/json_fields.hpp"
 #include "model/rehearsal.hpp"
 #include "model/timestamp.hpp"
 #include "model/version.hpp"
@@ -43,8 +44,6 @@ std::string_view to_text(model::TaskKind kind) {
   return "task";
 }
 
-json::value name_or_null(const model::MemberName& name) { return name.empty() ? json::value(nullptr) : json::value(name.text); }
-
 json::object decision_row(const Reading& reading, const model::Decision& decision, model::Instant at, const std::string& cause) {
   json::object row{{"at", model::format_timestamp(reading.to_wall(at))}, {"table", decision.table}, {"rule", decision.rule},
                    {"says", decision.says}, {"cause", cause}};
@@ -80,7 +79,7 @@ json::object postgres_object(const Reading& reading, const NodeStatus& status) {
   postgres["replayed_lsn"] = status.replayed.known() ? json::value(model::format_lsn(status.replayed)) : json::value(nullptr);
   postgres["replication_state"] = status.replication_state.empty() ? json::value(nullptr) : json::value(status.replication_state);
   postgres["replayed_timestamp"] = node.replayed_timestamp.empty() ? json::value(nullptr) : json::value(node.replayed_timestamp);
-  postgres["upstream"] = node.upstream ? name_or_null(node.upstream->name) : json::value(nullptr);
+  postgres["upstream"] = node.upstream ? model::or_null(node.upstream->name.text) : json::value(nullptr);
   postgres["positions_age_seconds"] = status.has_positions ? json::value(seconds(reading.now - node.observed_at)) : json::value(nullptr);
   postgres["synchronous_standby_names"] = node.sync_names.text;
   return postgres;

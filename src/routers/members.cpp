@@ -108,7 +108,7 @@ model::Result<RoutedCluster> read_members(std::string_view text, std::string_vie
   const auto document = settings::parse_yaml(text, name);
   if (!document) return std::unexpected(settings::to_text(document.error()));
   const auto* object = document->value.if_object();
-  const auto* members = object ? object->if_contains("members") : nullptr;
+  const auto* members = model::find_by_path(object, "members");
   if (members && members->is_array()) return in_answer(*object, members->get_array());
   if (object && object->contains("postgresql") && object->contains("restapi")) return in_configuration(*object);
   return std::unexpected(

@@ -29,10 +29,9 @@ constexpr std::string_view kReservedName = "__patroni_strict_sync_replica_placeh
 
 // The tree with the old names of Patroni 1 and 2 replaced.
 json::object modernised(json::object local) {
-  json::value* postgresql = local.if_contains("postgresql");
-  if (postgresql != nullptr && postgresql->is_object()) {
-    modernise_postgresql(postgresql->get_object());
-    const json::value* name = postgresql->get_object().if_contains("name");
+  if (json::object* postgresql = model::section_at(local, "postgresql")) {
+    modernise_postgresql(*postgresql);
+    const json::value* name = postgresql->if_contains("name");
     if (name != nullptr && !local.contains("name")) local["name"] = *name;
   }
   const json::value* exhibitor = model::object_at(local, "zookeeper").if_contains("exhibitor");

@@ -209,9 +209,9 @@ void modernise_postgresql(json::object& postgresql) {
       postgresql["authentication"] = json::object{{"replication", take("replication")}, {"superuser", take("superuser")}};
     }
   }
-  json::value* authentication = postgresql.if_contains("authentication");
-  if (authentication != nullptr && authentication->is_object() && postgresql.contains("pg_rewind")) {
-    json::value& superuser = authentication->get_object()["superuser"];
+  json::object* authentication = model::section_at(postgresql, "authentication");
+  if (authentication != nullptr && postgresql.contains("pg_rewind")) {
+    json::value& superuser = (*authentication)["superuser"];
     if (superuser.is_null()) superuser = take("pg_rewind");
   }
   if (postgresql.contains("create_replica_method") && !postgresql.contains("create_replica_methods")) {

@@ -171,8 +171,8 @@ bool is_witness(const json::object& local) {
 Complaints validate(const json::object& local, const Probes& probes, const ValidateRules& rules) {
   Complaints complaints;
   json::object root = local;
-  if (json::value* postgresql = root.if_contains("postgresql"); postgresql != nullptr && postgresql->is_object()) {
-    if (json::value& bin_dir = postgresql->get_object()["bin_dir"]; bin_dir.is_null()) bin_dir = "";
+  if (json::object* postgresql = model::section_at(root, "postgresql")) {
+    if (json::value& bin_dir = (*postgresql)["bin_dir"]; bin_dir.is_null()) bin_dir = "";
   }
   const bool is_a_witness = is_witness(local);  // needs no section but the store's, and no name
   Complaints of_settings = make_settings(local, {}, {.purpose = is_a_witness ? Purpose::kWitness : Purpose::kNode, .strict = rules.strict}).complaints;

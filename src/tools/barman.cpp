@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 #include <optional>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "net/percent.hpp"
 #include "net/printable.hpp"
@@ -50,7 +51,7 @@ enum class Ending { kDone, kFailed, kUnknown };
 std::optional<std::string> field_of(const std::string& body, const std::string& field) {
   const auto document = model::read_json(body);
   if (!document) return std::nullopt;
-  const json::value* value = field.empty() ? &*document : document->is_object() ? document->get_object().if_contains(field) : nullptr;
+  const json::value* value = field.empty() ? &*document : model::find_by_path(document, field);
   if (value == nullptr) return std::nullopt;
   return value->is_string() ? std::string(value->get_string()) : model::write_json(*value);
 }

@@ -12,6 +12,7 @@
 #include "client/roles.hpp"
 #include "ctl/tally.hpp"
 #include "model/held.hpp"
+#include "model/json_fields.hpp"
 #include "model/member_view.hpp"
 
 namespace matriarch::ctl {
@@ -54,9 +55,9 @@ int wait_until_known(Context& context, Tally& tally, const std::string& cluster_
 std::string change(const model::Cluster& cluster, bool paused, const std::optional<boost::json::object>& note) {
   boost::json::object body{{"pause", paused ? boost::json::value(true) : boost::json::value(nullptr)}};
   if (note) body["matriarch"] = {{"pause", *note}};
-  const auto* ours = cluster.config ? cluster.config->document.if_contains("matriarch") : nullptr;
-  if (paused || !ours || !ours->is_object() || !ours->get_object().contains("pause")) return boost::json::serialize(body);
-  if (ours->get_object().size() == 1) body["matriarch"] = nullptr;
+  const boost::json::object ours = model::object_at(cluster.configuration(), "matriarch");
+  if (paused || !ours.contains("pause")) return boost::json::serialize(body);
+  if (ours.size() == 1) body["matriarch"] = nullptr;
   else body["matriarch"] = {{"pause", nullptr}};
   return boost::json::serialize(body);
 }

@@ -80,8 +80,7 @@ model::Milliseconds patience(const RestartOptions& options, const model::Cluster
     const auto seconds = model::parse_integer(*options.timeout, "s");
     if (seconds && *seconds > 0 && *seconds < 1'000'000) return std::chrono::seconds{*seconds} + 150s;
   }
-  const auto* configured = cluster.config ? cluster.config->document.if_contains("primary_start_timeout") : nullptr;
-  const auto seconds = configured && configured->is_int64() ? std::clamp<std::int64_t>(configured->get_int64(), 0, 1'000'000) : 300;
+  const auto seconds = std::clamp<std::int64_t>(model::field_at<std::int64_t>(cluster.configuration(), "primary_start_timeout", 300), 0, 1'000'000);
   return std::chrono::seconds{seconds} + 150s;
 }
 

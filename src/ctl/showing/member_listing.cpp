@@ -72,7 +72,7 @@ std::string reason_text(const MemberView& view, bool in_table) {
   std::string text;
   for (const auto& reason : model::object_at(view.member->data, "pending_restart_reason")) {
     const auto side = [&](const char* key) {
-      const auto* value = reason.value().is_object() ? reason.value().get_object().if_contains(key) : nullptr;
+      const auto* value = model::find_by_path(reason.value(), key);
       return value ? cell_text(*value) : std::string();
     };
     std::string line = fmt::format("{}: {}->{}", std::string_view(reason.key()), side("old_value"), side("new_value"));

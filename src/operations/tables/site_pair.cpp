@@ -21,11 +21,6 @@ using model::object_at;
 
 constexpr std::string_view kMarkOfLine = "  # for both sites";
 
-json::object* section_at(json::object& tree, std::string_view name) {
-  json::value* section = tree.if_contains(name);
-  return section != nullptr ? section->if_object() : nullptr;
-}
-
 void erase_keys(json::object* section, std::initializer_list<const char*> keys) {
   if (section == nullptr) return;
   for (const char* key : keys) section->erase(key);
@@ -111,7 +106,7 @@ json::array lines_for(const std::set<std::string>& hosts, const model::PostgresS
 // The lines that `create` writes let the members of both sites in. A list without them, or one that rejects somebody,
 // gets lines for their hosts.
 void let_sites_in(json::object& dynamic, const std::set<std::string>& hosts, const model::PostgresSettings& users) {
-  json::object* shared = section_at(dynamic, "postgresql");
+  json::object* shared = model::section_at(dynamic, "postgresql");
   if (shared == nullptr) return;
   const std::string for_replication =
       fmt::format("hostssl replication {} all scram-sha-256", users.replication.username);
@@ -130,7 +125,7 @@ void let_sites_in(json::object& dynamic, const std::set<std::string>& hosts, con
 
 // The lines for this site's own hosts stay: the list may have come from the other site, and name no others.
 void shut_out(json::object& dynamic, const std::vector<model::ListedMember>& members) {
-  json::object* shared = section_at(dynamic, "postgresql");
+  json::object* shared = model::section_at(dynamic, "postgresql");
   if (shared == nullptr) return;
   const auto is_for_them = [&](const json::value& line) {
     return is_our_line(line) && std::ranges::any_of(members, [&](const model::ListedMember& member) {
@@ -180,7 +175,7 @@ void end_pause_of_second_primary(const model::Cluster& own, json::object& wanted
       checks::read_operation(own.operation.document).is_under_way())
     return;
   wanted.erase("pause");
-  erase_keys(section_at(wanted, "matriarch"), {"pause"});
+  erase_keys(model::section_at(wanted, "matriarch"), {"pause"});
 }
 
 json::value written(const model::OtherSite& other) {
@@ -243,13 +238,13 @@ json::object patch_for_second_site(const std::string& id, const model::ListedMem
 
 json::object configuration_of_second_site(model::Cluster first, const model::PostgresSettings& users) {
   using site_pair::erase_keys;
-  using site_pair::section_at;
   const json::object theirs = configuration_beside(first, nullptr, users);
   json::object own = theirs;
   erase_keys(&own, {"pause", "slots", "permanent_slots", "permanent_replication_slots", "synchronous_cross_site"});
-  erase_keys(section_at(own, "matriarch"), {"pause", "maintenance", "migration", "routers", "import", "paused_primary",
-                                            "api_login_optional", "backup", "other_site", "former_sites"});
-  if (json::object* shared = section_at(own, "postgresql")) {
+  erase_keys(model::section_at(own, "matriarch"),
+             {"pause", "maintenance", "migration", "routers", "import", "paused_primary", "api_login_optional",
+              "backup", "other_site", "former_sites"});
+  if (json::object* shared = model::section_at(own, "postgresql")) {
     erase_keys(shared, {"recovery_conf", "create_replica_methods", "from_backup"});
     for (const auto& entry : model::object_at(theirs, "postgresql")) {
       if (entry.key().starts_with("parameters")) shared->erase(entry.key());
@@ -268,8 +263,8 @@ json::object without_other_site(json::object configuration) {
   if (model::site_leads(configuration))
     site_pair::set_value(configuration, {"matriarch", "former_sites", other.id}, other.term);
   site_pair::shut_out(configuration, other.members);
-  site_pair::erase_keys(site_pair::section_at(configuration, "matriarch"), {"other_site"});
-  site_pair::erase_keys(site_pair::section_at(configuration, "slots"), {slot_for_other_site(other.id).c_str()});
+  site_pair::erase_keys(model::section_at(configuration, "matriarch"), {"other_site"});
+  site_pair::erase_keys(model::section_at(configuration, "slots"), {slot_for_other_site(other.id).c_str()});
   return configuration;
 }
 

@@ -66,12 +66,12 @@ node_files::Place place_in(const boost::json::object& configuration) {
 // What the operator has not chosen is as on the node that answered, in this host's layout.
 void fit_to_host(boost::json::object& configuration, const boost::json::object& answer,
                  const node_files::Place& chosen) {
-  auto* section = configuration.if_contains("postgresql");
-  if (section == nullptr || !section->is_object()) return;
-  host::move_to_own_home(section->get_object(), "pgpass");
-  if (chosen.data_dir.empty()) host::move_to_own_home(section->get_object(), "data_dir");
+  auto* section = model::section_at(configuration, "postgresql");
+  if (section == nullptr) return;
+  host::move_to_own_home(*section, "pgpass");
+  if (chosen.data_dir.empty()) host::move_to_own_home(*section, "data_dir");
   if (const auto major = model::field_at<std::optional<int>>(answer, "postgresql"); major && chosen.bin_dir.empty())
-    host::use_own_programs(section->get_object(), *major);
+    host::use_own_programs(*section, *major);
 }
 
 // Finds this host's interface for the virtual IP. A host in another network gets no virtual IP: then this returns why.

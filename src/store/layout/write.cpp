@@ -26,8 +26,6 @@ bool is_written(std::string_view name, const json::value& value) {
   return !value.is_null();
 }
 
-json::value text_or_null(const std::string& text) { return text.empty() ? json::value(nullptr) : json::value(text); }
-
 json::array line_of(const model::HistoryLine& line) {
   json::array fields{line.timeline.value, line.lsn.value, line.reason};
   if (!line.timestamp.empty() || !line.new_leader.empty()) fields.emplace_back(line.timestamp);
@@ -81,7 +79,7 @@ std::string write_failover(const json::object& document) {
 std::string write_sync(const MemberName& leader, const std::set<MemberName>& voters, int quorum, std::int64_t offer, const std::set<MemberName>& fenced) {
   std::string names;
   for (const MemberName& voter : voters) names += (names.empty() ? "" : ",") + voter.text;
-  json::object document{{"leader", text_or_null(leader.text)}, {"quorum", quorum}, {"sync_standby", text_or_null(names)}};
+  json::object document{{"leader", model::or_null(leader.text)}, {"quorum", quorum}, {"sync_standby", model::or_null(names)}};
   if (offer != 0) document["offer"] = offer;
   json::array list;  // a primary's name may have a comma
   for (const MemberName& name : fenced) list.emplace_back(name.text);

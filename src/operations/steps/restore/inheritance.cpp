@@ -39,11 +39,6 @@ bool is_for_drills(std::string_view library) {
   return std::ranges::contains(kQuiet, library);
 }
 
-json::object& section_in(json::object& tree, std::string_view name) {
-  json::value& section = tree[name];
-  return section.is_object() ? section.get_object() : section.emplace_object();
-}
-
 Words erase_keys(json::object& section, const std::function<bool(const std::string&)>& goes) {
   Words gone;
   for (const auto& entry : section) {
@@ -57,11 +52,11 @@ Words erase_keys(json::object& section, const std::function<bool(const std::stri
 void drop_state(json::object& dynamic, bool is_drill) {
   for (const char* key : {"pause", "standby_cluster", "slots", "permanent_slots", "permanent_replication_slots"})
     dynamic.erase(key);
-  json::object& ours = section_in(dynamic, "matriarch");
+  json::object& ours = model::make_section(dynamic, "matriarch");
   for (const char* key : {"pause", "maintenance", "migration", "routers", "import", "paused_primary",
                           "api_login_optional", "slot_wal_budget", "other_site", "values"})
     ours.erase(key);
-  for (const char* key : {"stanza", "generation"}) section_in(ours, "backup").erase(key);
+  for (const char* key : {"stanza", "generation"}) model::make_section(ours, "backup").erase(key);
   if (!is_drill) return;
   ours.erase("backup");
   dynamic.erase("synchronous_mode_strict");
@@ -128,7 +123,7 @@ void keep_what_starts(Node node, json::object& shared, Inheritance& result) {
     const std::string why = failure();
     if (why.empty()) continue;
     own.parameters.erase(name);
-    section_in(shared, "parameters").erase(name);
+    model::make_section(shared, "parameters").erase(name);
     result.warnings.push_back(fmt::format("{} is left out. {}", name, why));
     result.left_to_do.push_back(fmt::format("Mend what {0} needs, and set it again: edit-config -p {0}=...", name));
   }
@@ -170,10 +165,10 @@ SavedConfiguration configuration_in_backup(const fs::path& data) {
 Inheritance inherit(const Node& node, const SavedConfiguration& former, bool is_drill) {
   Inheritance result{former.dynamic, {}, is_drill ? Words() : left_to_do_for(former)};
   drop_state(result.patch, is_drill);
-  json::object& shared = section_in(result.patch, "postgresql");
+  json::object& shared = model::make_section(result.patch, "postgresql");
   drop_what_is_of_hosts(shared, result);
   if (const std::string named = libraries_of_backup(node.data()); !named.empty())
-    section_in(shared, "parameters").emplace(kLibraries, named);
+    model::make_section(shared, "parameters").emplace(kLibraries, named);
   for (auto& entry : shared) {
     if (is_drill && entry.key().starts_with("parameters") && entry.value().is_object())
       keep_quiet_libraries(entry.value().get_object(), result);
