@@ -119,7 +119,7 @@ void Agent::look() {
   publish(std::move(seen), std::move(decision));
 }
 
-// Nothing is decided on what a closed store says, so its records stay true (docs/invariants.md S33).
+// Nothing is decided on what a closed store says, so its records stay true (docs/reference/invariants.md S33).
 void Agent::stand_still() {
   constexpr const char* kRule = "store-closed";
   wake_at_.reset();
@@ -146,7 +146,7 @@ bool Agent::serves() const {
          (node->is_primary || node->role == model::PostgresRole::kStandbyLeader);
 }
 
-// The guardian fences what may write; a standby and a bootstrap are not its business (docs/invariants.md S2).
+// The guardian fences what may write; a standby and a bootstrap are not its business (docs/reference/invariants.md S2).
 void Agent::keep_page_truthful() {
   const auto node = world_.postgres.node();
   world_.guardian.publish_pause(settings_->dynamic.pause);
@@ -429,7 +429,7 @@ void Agent::request_stop() {
 }
 
 // As a decision would, again and again: a loop that hangs in the middle of a stop keeps the lease no longer than one that
-// hangs at any other time (docs/invariants.md S25).
+// hangs at any other time (docs/reference/invariants.md S25).
 asio::awaitable<void> Agent::keep_lease_for_stop() {
   const auto overdue_at = world_.clock.now() + model::task_limit(settings_->dynamic.primary_start_timeout);
   while (keeps_lease_for_stop_) {
@@ -450,7 +450,7 @@ asio::awaitable<void> Agent::let_rewind_end() {
   while (is_under_way() && world_.clock.now() < deadline) co_await alarm_.sleep_until(std::min(deadline, world_.clock.now() + loop_wait()));
 }
 
-// A planned end (docs/rules.md, "shutdown"): PostgreSQL first, then the lease; in pause nothing is touched that belongs to the cluster.
+// A planned end (`matriarch rules`, "shutdown"): PostgreSQL first, then the lease; in pause nothing is touched that belongs to the cluster.
 asio::awaitable<void> Agent::shut_down() {
   co_await let_rewind_end();
   const bool is_paused = settings_->dynamic.pause && !(exit_ && exit_->set_data_aside);
@@ -463,7 +463,7 @@ asio::awaitable<void> Agent::shut_down() {
   }
   tasks_.cancel();
   while (tasks_.running()) co_await alarm_.sleep_until(world_.clock.now() + loop_wait());
-  // The stop may take long; the lease is kept until the control file says "shut down" (docs/invariants.md S8).
+  // The stop may take long; the lease is kept until the control file says "shut down" (docs/reference/invariants.md S8).
   keeps_lease_for_stop_ = true;
   asio::co_spawn(executor_, keep_lease_for_stop(), EndsTheAgent{});
   const auto stopped = co_await step_down_.leave();

@@ -222,7 +222,7 @@ asio::awaitable<void> Keeper::do_acquire(model::AcquireLease guards) {
 }
 
 // The store was away for longer than the session lasted, and with it went the key. All members agreed meanwhile that this node
-// leads (docs/invariants.md S14): until that ends nobody else asks for the key, so it is made anew and the primary goes on.
+// leads (docs/reference/invariants.md S14): until that ends nobody else asks for the key, so it is made anew and the primary goes on.
 asio::awaitable<void> Keeper::take_again() {
   state_.session = {};
   co_await ensure_session();
@@ -264,7 +264,7 @@ asio::awaitable<void> Keeper::do_move(ports::LeaseStore* next, model::Timing tim
   lost("the lease has not reached the next store");
 }
 
-// Order matters (docs/invariants.md S4): the key, then the page, then the guardian's word that it watches this term.
+// Order matters (docs/reference/invariants.md S4): the key, then the page, then the guardian's word that it watches this term.
 asio::awaitable<void> Keeper::became_holder(ports::StoreResult<model::Revision> outcome, Instant counted_from) {
   // Given up while the request was on its way: the key goes back before anybody takes it for ours.
   if (outcome && !wants_release_) {

@@ -2,7 +2,7 @@
 //
 // It opens and renews the session, acquires and releases the leader key, and tells the guardian after every renewal how
 // long PostgreSQL may go on. It runs on an executor of its own, so that nothing the agent does can delay a renewal
-// (docs/invariants.md S25), and it renews a held lease only while the permit lasts, so that an agent that hangs cannot
+// (docs/reference/invariants.md S25), and it renews a held lease only while the permit lasts, so that an agent that hangs cannot
 // keep leadership for ever.
 #pragma once
 
@@ -35,7 +35,7 @@ struct KeeperWorld {
   ports::Board& board;
 };
 
-// Bound on the relative clock rate error of two machines (docs/invariants.md S2).
+// Bound on the relative clock rate error of two machines (docs/reference/invariants.md S2).
 inline constexpr double kClockRateMargin = 0.005;
 
 class Keeper {
@@ -52,10 +52,10 @@ class Keeper {
   // Local leadership ends at once, whatever the keeper waits for; `done` is called on the keeper's executor when the store
   // has answered or its time is over.
   void release(std::function<void()> done);
-  // Failsafe: all members agreed; sent_at is when the round was sent (docs/invariants.md S14).
+  // Failsafe: all members agreed; sent_at is when the round was sent (docs/reference/invariants.md S14).
   void extend(model::Instant sent_at);
   // Gives the leader key up, takes it in that store, and stays there. The lease goes on in between: nobody else may take it in either
-  // (docs/invariants.md S33). Nothing happens without a lease.
+  // (docs/reference/invariants.md S33). Nothing happens without a lease.
   void move_to(ports::LeaseStore& next, model::Timing timing);
   bool has_moved() const { return has_moved_; }
   void stop(bool close_session);

@@ -244,7 +244,7 @@ asio::awaitable<void> Observer::read_history(model::Timeline timeline) {
   if (!read) world_.journal.log(ports::Level::kWarning, "timeline history: " + read.error().what);
 }
 
-// Consent is counted from the send time of the round (docs/invariants.md S14).
+// Consent is counted from the send time of the round (docs/reference/invariants.md S14).
 asio::awaitable<void> Observer::ask_failsafe() {
   const auto view = world_.store.view();
   if (!view || !view->failsafe || !view->failsafe->contains(settings_->name)) {

@@ -29,7 +29,7 @@ namespace {
 
 // How long a pre-empted task may wind down before its processes are killed with PostgreSQL.
 constexpr Milliseconds kWindDown{100};
-// The promote signal is only sent when at least this much of the lease is left (docs/invariants.md S4').
+// The promote signal is only sent when at least this much of the lease is left (docs/reference/invariants.md S4').
 constexpr Milliseconds kPromoteBudget{100};
 // A node that was away for longer cannot lead; a higher number in the store is no timeline.
 constexpr std::uint32_t kMostTimelinesMissed = 1'000;
@@ -174,7 +174,7 @@ asio::awaitable<FinishedTask> Tasks::become_start_of_primary() {
 
 asio::awaitable<FinishedTask> Tasks::bootstrap(TaskRequest request) {
   if (!settings_->bootstrap) co_return failed(request, "the bootstrap section is missing");
-  // No lease is held yet and none is needed: nobody else can lead a cluster that does not exist (docs/invariants.md S2).
+  // No lease is held yet and none is needed: nobody else can lead a cluster that does not exist (docs/reference/invariants.md S2).
   world_.guardian.publish_writable(false);
   const model::BootstrapSettings how = *settings_->bootstrap;
   co_return judged(request, co_await world_.postgres.bootstrap(how));
@@ -222,7 +222,7 @@ asio::awaitable<FinishedTask> Tasks::follow(TaskRequest request) {
   world_.guardian.publish_writable(false);
   if (settings_->dynamic.synchronous()) {
     // Those who stream from this standby may stay connected when it is promoted. Until their WAL senders have read the new names, the old
-    // ones would confirm commits (docs/invariants.md S6); none confirm nothing.
+    // ones would confirm commits (docs/reference/invariants.md S6); none confirm nothing.
     auto named = co_await world_.postgres.set_sync_names("");
     if (!named) co_return failed(request, named.error().what);
   }
@@ -231,7 +231,7 @@ asio::awaitable<FinishedTask> Tasks::follow(TaskRequest request) {
 }
 
 // A number that no other promotion was given, or is given later: two servers that cannot hear each other would take the same one, and
-// nothing but their content would tell their histories apart (docs/invariants.md S29). The store was read linearizably since the lease was
+// nothing but their content would tell their histories apart (docs/reference/invariants.md S29). The store was read linearizably since the lease was
 // won, and only its holder claims.
 asio::awaitable<ports::PostgresResult<model::Timeline>> Tasks::claim_timeline() {
   const auto here = co_await world_.postgres.newest_timeline();

@@ -1,4 +1,4 @@
-// Which configuration a command uses, and what it says (docs/ctl.md, "Configuration").
+// Which configuration a command uses, and what it says (docs/reference/ctl.md, "Configuration").
 #pragma once
 
 #include <optional>

@@ -20,7 +20,7 @@ class Tally : public client::Requests {
   explicit Tally(Context& context, const std::string& action = {}) : Requests(context), context_(context), action_(action.empty() ? context.row().name : action) {}
 
   // Does `work`, which returns 0, 1 (refused or failed) or 4 (not known, or not in time), and with --json prints the document
-  // (docs/ctl.md). Members' refusals make the exit code, but only in strict mode; silence always does. A Failure goes on to the caller; the document
+  // (docs/reference/ctl.md). Members' refusals make the exit code, but only in strict mode; silence always does. A Failure goes on to the caller; the document
   // comes first.
   int carry_out(const std::string& cluster_name, const std::function<int()>& work);
 

@@ -1,7 +1,7 @@
 // When PostgreSQL must be stopped because its ground to serve is gone, and how.
 //
 // Pure: values in, values out, no clock, no system call, no allocation. The simulator links this very code.
-// The safety argument stands in README.md; docs/invariants.md S2, S3, S21.
+// The safety argument stands in README.md; docs/reference/invariants.md S2, S3, S21.
 #pragma once
 
 #include <algorithm>

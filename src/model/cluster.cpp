@@ -10,7 +10,7 @@ namespace matriarch::model {
 namespace {
 
 // Text booleans are read the way PostgreSQL reads them; Patroni takes any text for true, which surprises people who
-// wrote "false" (docs/compatibility.md).
+// wrote "false" (docs/reference/compatibility.md).
 bool is_truthy(const boost::json::value& value) {
   if (value.is_bool()) return value.as_bool();
   if (value.is_int64()) return value.as_int64() != 0;

@@ -1,7 +1,7 @@
 // The cluster as one consistent read of the store shows it.
 //
 // Content of the store is never trusted: parsing yields "absent" or a default, never an error
-// (docs/invariants.md S24). Field names and formats are Patroni's.
+// (docs/reference/invariants.md S24). Field names and formats are Patroni's.
 #pragma once
 
 #include <boost/json.hpp>
@@ -103,7 +103,7 @@ struct SyncKey {
   int quorum = 0;
   Revision revision;               // kept even when the value is unreadable, for compare-and-swap
   std::int64_t offer = 0;          // the session under which its leader accepts a take-over; 0: it does not
-  std::set<MemberName> fenced;     // they may still run as primaries: nobody connects to them (docs/invariants.md S32)
+  std::set<MemberName> fenced;     // they may still run as primaries: nobody connects to them (docs/reference/invariants.md S32)
   bool is_sealed() const { return fenced.contains(leader); }  // a take-over has begun, and can still be called off
   bool has_deposed(const MemberName& name) const { return name != leader && fenced.contains(name); }
   bool active() const { return !leader.empty(); }
@@ -137,7 +137,7 @@ struct Ledger {
 };
 
 // In place of the system identifier: the cluster has left this store, or is expected in it. Patroni and earlier versions take them for
-// another system's, and refuse to run (docs/invariants.md S33).
+// another system's, and refuse to run (docs/reference/invariants.md S33).
 inline constexpr std::string_view kMovedAway = "9999999999999999999", kReservedForMove = "9999999999999999998";
 
 struct Cluster {

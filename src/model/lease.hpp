@@ -24,7 +24,7 @@ enum class LeaseOutcome {
   kReleased,     // given back by ourselves
 };
 
-// docs/invariants.md S2: valid_until = send time of the last renewal whose success is known + ttl granted - margin.
+// docs/reference/invariants.md S2: valid_until = send time of the last renewal whose success is known + ttl granted - margin.
 struct LeaseState {
   LeaseOutcome outcome = LeaseOutcome::kNone;
   SessionToken session;

@@ -23,7 +23,7 @@ using Moment = std::optional<Instant>;
 inline Moment operator+(const Moment& moment, Instant::duration later) { return moment ? Moment(*moment + later) : std::nullopt; }
 inline Instant latest(Instant instant, const Moment& moment) { return moment > instant ? *moment : instant; }
 
-// What is known about divergence from the leader (docs/rules.md, "rewind").
+// What is known about divergence from the leader (`matriarch rules`, "rewind").
 enum class RewindState { kInitial, kCheckpointDone, kCheck, kNeeded, kNotNeeded, kSucceeded, kFailed };
 
 // Who confirmed what since synchronous_standby_names last changed.
@@ -169,7 +169,7 @@ struct Pause {
   bool operator==(const Pause&) const = default;
 };
 
-// Who may lead is judged by this (docs/invariants.md S6, S10, S13).
+// Who may lead is judged by this (docs/reference/invariants.md S6, S10, S13).
 struct Evidence {
   std::shared_ptr<const Cluster> last_locked_view;  // last view that had a leader
   Lsn kept_up_to;                 // own LSN when this standby last had all that its leader had published

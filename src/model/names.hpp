@@ -29,7 +29,7 @@ struct MemberName {
 // the standbys that confirm commits. Nothing: the name stays.
 std::optional<std::string> why_never_synchronous(const MemberName& name);
 
-// "node-1.example" -> "node_1_example": the replication slot of a member (docs/configuration.md).
+// "node-1.example" -> "node_1_example": the replication slot of a member (docs/reference/configuration.md).
 std::string slot_name_of(const MemberName& name);
 
 // The store's version of one key (etcd: mod_revision). 0 = the key is absent.

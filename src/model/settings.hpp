@@ -1,6 +1,6 @@
 // The effective configuration of a node: file, environment and dynamic configuration merged, checked and typed.
 //
-// Names, defaults and ranges are Patroni's (docs/configuration.md). Produced by settings/, read everywhere.
+// Names, defaults and ranges are Patroni's (docs/reference/configuration.md). Produced by settings/, read everywhere.
 #pragma once
 
 #include <boost/json.hpp>

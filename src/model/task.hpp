@@ -27,7 +27,7 @@ enum class TaskKind {
   kCopySlots,
 };
 
-// How a demotion treats clients, WAL and lease (docs/rules.md, "demotion").
+// How a demotion treats clients, WAL and lease (`matriarch rules`, "demotion").
 enum class DemoteMode {
   kGraceful,         // checkpoint, fast stop, release when a candidate has everything
   kImmediate,        // immediate stop, release

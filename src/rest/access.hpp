@@ -1,4 +1,4 @@
-// Who may change something through this API (docs/rest.md, "Access").
+// Who may change something through this API (docs/reference/rest.md, "Access").
 #pragma once
 
 #include <array>

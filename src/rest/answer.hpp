@@ -1,4 +1,4 @@
-// An answer before it becomes HTTP: the three shapes that Patroni's clients know (docs/rest.md, "Responses").
+// An answer before it becomes HTTP: the three shapes that Patroni's clients know (docs/reference/rest.md, "Responses").
 #pragma once
 
 #include <boost/json.hpp>

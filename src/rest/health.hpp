@@ -1,4 +1,4 @@
-// The health checks: which path answers 200 in which situation (docs/rest.md has the truth table; a test checks it).
+// The health checks: which path answers 200 in which situation (docs/reference/rest.md has the truth table; a test checks it).
 #pragma once
 
 #include "rest/node_status.hpp"

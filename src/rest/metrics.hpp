@@ -17,7 +17,7 @@ struct StoreDisk {
   double median = 0, p99 = 0, longest = 0;
 };
 
-// Of one row of docs/checks.md.
+// Of one row of docs/reference/checks.md.
 struct CheckResult {
   enum State { kOk = 0, kFailed = 1, kUnknown = 2 };
   std::string name, severity;

@@ -1,4 +1,4 @@
-// What this node may say of itself, derived from one reading (docs/rest.md, "Node status"): the input of the health
+// What this node may say of itself, derived from one reading (docs/reference/rest.md, "Node status"): the input of the health
 // checks, of /patroni, /readiness and /metrics.
 #pragma once
 

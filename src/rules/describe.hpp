@@ -9,7 +9,7 @@ namespace matriarch::rules {
 
 // For a terminal: each table with its rows in order.
 std::string as_text(const House& house);
-// docs/rules.md, byte for byte.
+// What `matriarch rules --markdown` prints.
 std::string as_markdown(const House& house);
 
 }  // namespace matriarch::rules

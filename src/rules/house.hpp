@@ -22,7 +22,7 @@ const House& the_house();
 House without(House house, std::string_view rule);
 House with(House house, const Rule& replacement);  // in place of the row of the same name
 
-// The one entry: pure, total, deterministic (docs/invariants.md S24).
+// The one entry: pure, total, deterministic (docs/reference/invariants.md S24).
 model::Decision decide(const House& house, const model::Memory& memory, const model::Observation& seen);
 inline model::Decision decide(const model::Memory& memory, const model::Observation& seen) {
   return decide(the_house(), memory, seen);

@@ -1,4 +1,4 @@
-// What every single decision must keep, whatever the tables say (docs/invariants.md).
+// What every single decision must keep, whatever the tables say (docs/reference/invariants.md).
 //
 // Written from the invariants alone: nothing of the tables or of what they share is used here, so that a mistake there is
 // not repeated here. The simulator checks every decision; in production the agent drops a decision that breaks one and

@@ -109,7 +109,7 @@ void Watchdog::tell_how_it_ends() {
   }
 }
 
-// Conditional, so that the reset can never come after the lease's end (docs/invariants.md S21). The keeper waits for nobody: a
+// Conditional, so that the reset can never come after the lease's end (docs/reference/invariants.md S21). The keeper waits for nobody: a
 // ping is left out while the other thread opens or closes the device.
 void Watchdog::keep_alive(model::Instant now, model::Instant lease_until) {
   const std::unique_lock lock(mutex_, std::try_to_lock);

@@ -34,7 +34,7 @@ std::string to_text(const Complaint& complaint);
 // The same without "error: " or "warning: ": for who says that in its own way.
 std::string to_sentence(const Complaint& complaint);
 
-// "restapi.listen 8008 didn't pass validation: ...": the format of `--validate-config` (docs/configuration.md).
+// "restapi.listen 8008 didn't pass validation: ...": the format of `--validate-config` (docs/reference/configuration.md).
 std::string to_validation_line(const Complaint& complaint);
 
 // "postgresql.parameters.max_connections" -> "max_connections"

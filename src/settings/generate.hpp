@@ -23,7 +23,7 @@ std::string sample_configuration(const SampleFacts& facts);
 
 // What a running PostgreSQL says of itself, for `--generate-config`.
 struct RunningServer {
-  std::map<std::string, std::string> parameters;  // name -> setting, of the sources that count (docs/configuration.md)
+  std::map<std::string, std::string> parameters;  // name -> setting, of the sources that count (docs/reference/configuration.md)
   std::string port;                               // of the connection used; empty: parameters["port"]
   std::map<std::string, std::string> superuser;   // username, password, sslmode, ... as used to connect
   std::string bin_dir;

@@ -1,5 +1,5 @@
 // The local configuration of a node: one file, a directory of files, or the environment alone, with the environment
-// merged over the files (docs/configuration.md, "Where settings come from").
+// merged over the files (docs/reference/configuration.md, "Where settings come from").
 #pragma once
 
 #include <boost/json.hpp>

@@ -1,4 +1,4 @@
-// The checks of `--validate-config`: what a value must be, and the words for what it is not (docs/configuration.md).
+// The checks of `--validate-config`: what a value must be, and the words for what it is not (docs/reference/configuration.md).
 #pragma once
 
 #include <boost/json.hpp>

@@ -1,4 +1,4 @@
-// ttl, loop_wait and retry_timeout: their defaults, limits and the rule that binds them (docs/configuration.md, "Times").
+// ttl, loop_wait and retry_timeout: their defaults, limits and the rule that binds them (docs/reference/configuration.md, "Times").
 #pragma once
 
 #include <boost/json.hpp>
@@ -10,7 +10,7 @@
 
 namespace matriarch::settings {
 
-// Which limits the three times have (docs/configuration.md, "Times").
+// Which limits the three times have (docs/reference/configuration.md, "Times").
 enum class TimingLimits {
   kEmbedded,       // defaults 2 / 1 / 0.5 s, ttl at least 1 s, fractions
   kMatriarchOnly,  // another store, no Python Patroni: defaults 30 / 10 / 10 s, ttl at least 2 s, fractions, the sum rule

@@ -1,4 +1,4 @@
-// JSON values read as Patroni reads them (docs/configuration.md, "Values"). "Nothing" means that a value does not parse.
+// JSON values read as Patroni reads them (docs/reference/configuration.md, "Values"). "Nothing" means that a value does not parse.
 #pragma once
 
 #include <boost/json.hpp>

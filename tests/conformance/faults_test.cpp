@@ -40,7 +40,7 @@ TEST_F(Faults, ALostAnswerDoesNotTurnAnothersKeyIntoOurs) {
   EXPECT_THAT(wait(leases->acquire(session, kMe, {}, kBudget)), FailedWith(StoreFailure::kConflict));
 }
 
-// Else the key would stand under a session that ends before the one that its holder counts by (docs/invariants.md S2).
+// Else the key would stand under a session that ends before the one that its holder counts by (docs/reference/invariants.md S2).
 TEST_F(Faults, AMoveOfTheKeyThatArrivesLateDoesNotUndoALaterOne) {
   auto leases = a_lease_store({proxy_.port()});
   ASSERT_THAT(wait(leases->acquire(a_session(*leases), kMe, {}, kBudget)), Succeeded());

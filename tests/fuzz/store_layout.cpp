@@ -1,4 +1,4 @@
-// Any bytes as the value of any record: they cost what that record says and nothing else (docs/invariants.md S24), and what
+// Any bytes as the value of any record: they cost what that record says and nothing else (docs/reference/invariants.md S24), and what
 // was read and can be written is read the same again.
 #include "fuzz/doubles.hpp"
 #include "fuzz/fuzz.hpp"

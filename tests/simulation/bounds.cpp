@@ -1,4 +1,4 @@
-// How long clients may be without an answer, with a lease of 2 s (docs/invariants.md, "Liveness"). A server of the model starts within
+// How long clients may be without an answer, with a lease of 2 s (docs/reference/invariants.md, "Liveness"). A server of the model starts within
 // 1.5 s, stops within 0.3 s and is promoted within 0.15 s; clients write every 0.24 s at the latest.
 #include <fmt/format.h>
 

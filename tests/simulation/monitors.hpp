@@ -1,4 +1,4 @@
-// What must hold at every moment on the whole cluster (docs/invariants.md), watched from outside.
+// What must hold at every moment on the whole cluster (docs/reference/invariants.md), watched from outside.
 #pragma once
 
 #include <map>

@@ -52,7 +52,7 @@ struct Script {
 
 // What hurt others (tests/simulation/SCARS.md), by name.
 const std::vector<Script>& scars();
-// How long each thing may take (docs/invariants.md, "Liveness").
+// How long each thing may take (docs/reference/invariants.md, "Liveness").
 const std::vector<Script>& bounds();
 
 struct Outcome {

@@ -255,7 +255,7 @@ void SimNode::thaw() {
   if (!frozen_) return;
   frozen_ = false;
   woken_at_ = stage_.world.now();
-  // What was on its way to a client when the node stopped may still get there (docs/invariants.md S3).
+  // What was on its way to a client when the node stopped may still get there (docs/reference/invariants.md S3).
   stage_.wal.excuse(id_, stage_.world.now() + Milliseconds(10));
   if (guardian_) guardian_->freeze(false);
   instance().freeze(false);

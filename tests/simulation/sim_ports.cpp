@@ -23,7 +23,7 @@ bool SimWatchdog::activate() {
   return true;
 }
 
-// Conditional, so that the reset never comes after the lease's end (docs/invariants.md S21).
+// Conditional, so that the reset never comes after the lease's end (docs/reference/invariants.md S21).
 void SimWatchdog::keep_alive(model::Instant now, model::Instant lease_until) {
   if (open_ && lease_until - now > timeout()) arm();
 }

@@ -263,7 +263,7 @@ SimInstance* SimPostgres::reachable(const ports::Source& source) const {
 
 bool SimPostgres::diverged_from(const SimInstance& leader) const { return !wal_.includes(leader.disk().position, instance().disk().position); }
 
-// As the comparison of docs/rules.md goes, with a timeline that may have ended meanwhile.
+// As the comparison of postgres/formats/divergence goes, with a timeline that may have ended meanwhile.
 bool SimPostgres::seems_diverged_from(const SimInstance& leader) const {
   const auto& mine = instance().disk().position;
   for (int id = leader.disk().position.branch; wal_.branch(id).parent >= 0; id = wal_.branch(id).parent) {

@@ -65,13 +65,13 @@ class Wal {
 
   // A client was told "committed". Reports two writers at once.
   void acknowledge(Position position, NodeId node, bool waited);
-  // A commit of an old primary is no second writer's if its successor has it (docs/invariants.md S32).
+  // A commit of an old primary is no second writer's if its successor has it (docs/reference/invariants.md S32).
   void compare_histories() { compares_histories_ = true; }
   // Whose commits are no business of this cluster.
   void ignore(NodeId outside) { outside_ = outside; }
   // Who may write beside others for the moment: maintenance mode leaves several primaries to the operator.
   void on_doubt(std::function<bool(NodeId)> may_write_beside_others) { may_write_beside_others_ = std::move(may_write_beside_others); }
-  // A node that has just woken from a suspension may finish what was on the wire (docs/invariants.md S3): such commits are
+  // A node that has just woken from a suspension may finish what was on the wire (docs/reference/invariants.md S3): such commits are
   // counted, not reported, until then.
   void excuse(NodeId node, Instant until) { excused_[node] = until; }
   const std::vector<Commit>& commits() const { return commits_; }

@@ -1,4 +1,4 @@
-// docs/compatibility.md as tests see it: the parts between "<!-- NAME -->" and "<!-- end -->", their tables, and what the
+// docs/reference/compatibility.md as tests see it: the parts between "<!-- NAME -->" and "<!-- end -->", their tables, and what the
 // source says that a part must agree with. The including file needs MATRIARCH_PROJECT_DIR.
 #pragma once
 

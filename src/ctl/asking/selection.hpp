@@ -1,4 +1,4 @@
-// Which members an action is for: role, names, a confirmation (docs/ctl.md, "Selecting members").
+// Which members an action is for: role, names, a confirmation (docs/reference/ctl.md, "Selecting members").
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// Results in the formats that patronictl has (docs/ctl.md, "Output").
+// Results in the formats that patronictl has (docs/reference/ctl.md, "Output").
 #pragma once
 
 #include <boost/json.hpp>

@@ -1,4 +1,4 @@
-// Tables as operators know them from patronictl (docs/ctl.md, "Tables").
+// Tables as operators know them from patronictl (docs/reference/ctl.md, "Tables").
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // The routes of the API by which an admin submits an operation, follows it, and finishes, stops or turns it
-// (docs/rest.md).
+// (docs/reference/rest.md).
 #pragma once
 
 #include "operations/driver/services.hpp"

@@ -1,4 +1,4 @@
-// Carries out what an operation's table asks for (docs/invariants.md O2).
+// Carries out what an operation's table asks for (docs/reference/invariants.md O2).
 //
 // The record is its key: it names the driver, which renews it every two seconds by compare-and-swap. Nothing is asked
 // of anybody before the record says so, and each row has a `runner` of its own, which the members compare with the

@@ -5,7 +5,7 @@
 
 namespace matriarch::operations {
 
-// docs/reference/operation-tables.md
+// What `matriarch operation tables` prints.
 std::string tables_in_markdown();
 
 }  // namespace matriarch::operations

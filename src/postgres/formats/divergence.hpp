@@ -1,4 +1,4 @@
-// Whether the local data went another way than the leader's: the comparison of docs/rules.md, "divergence".
+// Whether the local data went another way than the leader's: the comparison of `matriarch rules`, "divergence".
 #pragma once
 
 #include <optional>

@@ -39,7 +39,7 @@ Upstream remote_member(const Situation& s) {
           .recovery_min_apply_delay = remote.recovery_min_apply_delay, .remote = true};
 }
 
-// Commands come from the configuration alone, never from what a member published (docs/invariants.md S22).
+// Commands come from the configuration alone, never from what a member published (docs/reference/invariants.md S22).
 std::optional<Upstream> connection_to(const Situation& s, const Member* member) {
   if (!member || member->name == me(s) || cluster(s).sync.fenced.contains(member->name)) return std::nullopt;
   const auto address = address_in(member->conn_url);
@@ -71,7 +71,7 @@ bool leads_back_to_me(const Situation& s, const Member* member) {
 
 }  // namespace
 
-// Data of another history on a timeline of the same number would be overwritten in the middle (docs/invariants.md S18).
+// Data of another history on a timeline of the same number would be overwritten in the middle (docs/reference/invariants.md S18).
 bool streams_from_nobody(const Situation& s) {
   return my_tags(s).nostream() || (s.memory.comparison.state == model::RewindState::kNeeded && s.memory.comparison.only_a_copy_helps);
 }

@@ -1,7 +1,7 @@
 // From the lock to the promote signal.
 //
 // The lease was won on a view that may have been old. So: the guardian watches the lease first, the store is read again,
-// and everything that made this node the right one must still be true there (docs/invariants.md S4, S10).
+// and everything that made this node the right one must still be true there (docs/reference/invariants.md S4, S10).
 #include <algorithm>
 #include <fmt/format.h>
 

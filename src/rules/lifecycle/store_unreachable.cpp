@@ -1,7 +1,7 @@
 // The store does not answer.
 //
 // What was granted still runs: a hiccup shorter than the lease is a non-event. A primary begins to step down while there
-// is still time for an orderly stop, and is fenced when there is not (docs/invariants.md S2).
+// is still time for an orderly stop, and is fenced when there is not (docs/reference/invariants.md S2).
 #include <algorithm>
 #include <fmt/format.h>
 

@@ -11,7 +11,7 @@
 
 namespace matriarch::rules {
 
-// While this node's word to a primary without store is good (docs/invariants.md S14), a cluster without leader is seen
+// While this node's word to a primary without store is good (docs/reference/invariants.md S14), a cluster without leader is seen
 // as led by that primary, so that no race starts and upstreams stay. Nothing: the view stands as it is.
 std::optional<model::Observation> view_with_failsafe_leader(const model::Observation& seen);
 // What slots go by: as the store has it, or as the members told this primary when it asked them for consent.

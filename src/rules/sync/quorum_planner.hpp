@@ -1,4 +1,4 @@
-// One safe step of quorum commit towards the wanted state (docs/invariants.md S6).
+// One safe step of quorum commit towards the wanted state (docs/reference/invariants.md S6).
 //
 // A commit waits for n of the names S; a node may be promoted if at least q others of the leader and the voters V are not
 // ahead of it (q + 1 if it is not one of them itself). So, at every instant and for every confirmed commit, at most q

@@ -1,4 +1,4 @@
-// The text of synchronous_standby_names (PostgreSQL 15, runtime-config-replication; docs/rules.md "synchronous").
+// The text of synchronous_standby_names (PostgreSQL 15, runtime-config-replication; `matriarch rules`, "synchronous").
 #pragma once
 
 #include <set>

@@ -1,7 +1,7 @@
 // Synchronous replication on a serving primary: /sync in the store and synchronous_standby_names in the server.
 //
 // Order is everything. A name is recorded as promotable only after commits wait for it and it has caught up; it is taken
-// off the record before commits stop waiting for it (docs/invariants.md S5, S6, S9). One step a decision, each on what is
+// off the record before commits stop waiting for it (docs/reference/invariants.md S5, S6, S9). One step a decision, each on what is
 // seen then; nothing waits inside a rule.
 #include <fmt/format.h>
 #include <fmt/ranges.h>

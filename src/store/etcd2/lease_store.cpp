@@ -10,8 +10,8 @@ SessionGrant grant_of(SessionToken session) {
   return {session, Milliseconds(Sessions::ttl_of(session)) * 3 / 4};
 }
 
-// No transaction spans two keys. Whoever has acquired reads everything again before it promotes (docs/invariants.md
-// S4).
+// No transaction spans two keys. Whoever has acquired reads everything again before it promotes
+// (docs/reference/invariants.md S4).
 std::string obstacle_to_acquisition(const Tree& tree, const model::AcquireLease& guards) {
   const KeyValue leader = tree.record(layout::kLeader);
   const bool is_free =

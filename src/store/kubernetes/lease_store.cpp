@@ -167,7 +167,7 @@ AsyncResult<Revision> LeaseStore::acquire(SessionToken session, MemberName me, m
 }
 
 // No transaction spans two objects. Whoever acquired reads everything once more before it promotes, and decides anew
-// (docs/invariants.md S4), so that a change right after this is seen too.
+// (docs/reference/invariants.md S4), so that a change right after this is seen too.
 AsyncResult<void> LeaseStore::check_guards(model::AcquireLease guards, Deadline deadline) {
   struct Guard {
     std::string object;

@@ -26,7 +26,7 @@ class Sessions : public SessionTable<KnownSession> {
 
 // A lock ends when nobody has renewed it for its ttl, by the clock of whoever watches it. The holder counts from the
 // moment at which it sent its last renewal, which is before anybody can have seen it: so it is never the last to know
-// (docs/invariants.md S2).
+// (docs/reference/invariants.md S2).
 class LockWatch {
  public:
   explicit LockWatch(Milliseconds ttl) : ttl_(ttl) {}

@@ -21,7 +21,6 @@ std::optional<std::uint64_t> natural(const boost::json::value& value);
 // A JSON integer or a numeric text of 0 or more.
 std::optional<std::uint64_t> natural_or_text(const boost::json::value& value);
 
-// `text` without blanks at both ends.
 using model::trimmed;
 
 }  // namespace matriarch::store::layout

@@ -1,4 +1,4 @@
-// Records -> model. Content never fails: whatever the bytes are, the result is a value (docs/invariants.md S24), and
+// Records -> model. Content never fails: whatever the bytes are, the result is a value (docs/reference/invariants.md S24), and
 // what cannot be understood is absent, so that one bad key costs that key and nothing else.
 #pragma once
 

@@ -1,4 +1,4 @@
-// docs/compatibility.md against what only the source tells: the service's switches, variables of the process, the store's keys.
+// docs/reference/compatibility.md against what only the source tells: the service's switches, variables of the process, the store's keys.
 #include "unit/document.hpp"
 
 namespace {

@@ -1,4 +1,4 @@
-// Reads every include below src/ and fails when an arrow between two rooms turns back (docs/architecture.md).
+// Reads every include below src/ and fails when an arrow between two rooms turns back (docs/reference/architecture.md).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-// docs/compatibility.md names the commands and their options as they are: what the help offers, and what is refused.
+// docs/reference/compatibility.md names the commands and their options as they are: what the help offers, and what is refused.
 #include "ctl/commands/commands.hpp"
 #include "unit/ctl/desk.hpp"
 #include "unit/document.hpp"

@@ -1,4 +1,4 @@
-// The cluster of the examples in docs/ctl.md.
+// The cluster of the examples in docs/reference/ctl.md.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// docs/compatibility.md names the API as it is: routes, health checks, parameters, fields, metrics.
+// docs/reference/compatibility.md names the API as it is: routes, health checks, parameters, fields, metrics.
 #include "rest/cluster_document.hpp"
 #include "rest/health.hpp"
 #include "rest/metrics.hpp"

@@ -20,7 +20,7 @@ unsigned readiness(const Situation& situation, std::string_view target = "/readi
   return readiness_code(reading, status_of(reading), parse_target(target));
 }
 
-// The truth table of docs/rest.md, row by row; '2' is 200, '5' is 503. Columns:
+// The truth table of docs/reference/rest.md, row by row; '2' is 200, '5' is 503. Columns:
 // / /leader /standby-leader /replica /read-only /sync /quorum /async /read-only-sync /read-only-quorum /health /readiness
 struct Row {
   const char* situation;

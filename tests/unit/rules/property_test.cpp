@@ -1,4 +1,4 @@
-// Properties of every decision, on observations that make sense and on garbage (docs/invariants.md S24).
+// Properties of every decision, on observations that make sense and on garbage (docs/reference/invariants.md S24).
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 

@@ -10,7 +10,7 @@ namespace {
 
 using document::Names;
 
-// ---- docs/configuration.md: every key ------------------------------------------------------------------------------
+// ---- docs/reference/configuration.md: every key ------------------------------------------------------------------------------
 
 std::string_view word_of(Apply apply) {
   switch (apply) {
@@ -112,7 +112,7 @@ std::string dynamic_reference() {
   return tables_of(dynamic_keys(), [](const Key& key) { return key.apply == Apply::kDynamicOnly && key.more.support != Support::kNoEffect; }, false);
 }
 
-// ---- docs/compatibility.md: what differs ---------------------------------------------------------------------------
+// ---- docs/reference/compatibility.md: what differs ---------------------------------------------------------------------------
 
 std::string_view word_of(Support support) {
   switch (support) {
