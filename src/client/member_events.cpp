@@ -10,7 +10,12 @@
 
 namespace matriarch::client {
 
-std::optional<model::WallTime> moment_of(const MemberEvent& event) { return model::parse_timestamp(event.at); }
+void sort_by_time(std::vector<MemberEvent>& events) {
+  std::multimap<std::optional<model::WallTime>, MemberEvent> by_time;  // so each time is parsed once
+  for (MemberEvent& event : events) by_time.emplace(model::parse_timestamp(event.at), std::move(event));
+  events.clear();
+  for (auto& [at, event] : by_time) events.push_back(std::move(event));
+}
 
 std::optional<std::vector<MemberEvent>> read_events(const std::string& body, const std::string& member) {
   const auto document = model::read_json(body);
@@ -45,7 +50,7 @@ std::vector<MemberEvent> fetch_events(Client& context, const model::Cluster& clu
       events.push_back(std::move(event));
     }
   }
-  std::ranges::stable_sort(events, {}, moment_of);
+  sort_by_time(events);
   return events;
 }
 

@@ -20,7 +20,8 @@ struct MemberEvent {
   std::string severity = {}, text = {};  // "info", "warning" or "error"; the sentence follows the member's name
 };
 
-std::optional<model::WallTime> moment_of(const MemberEvent& event);
+// Those of one moment keep their order.
+void sort_by_time(std::vector<MemberEvent>& events);
 
 // Of all members, merged by time. `after` holds the last id seen of each member that has answered, and moves on.
 std::vector<MemberEvent> fetch_events(Client& context, const model::Cluster& cluster, std::map<std::string, std::uint64_t>& after, std::size_t last = 0);

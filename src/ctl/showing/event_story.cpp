@@ -45,7 +45,7 @@ std::vector<MemberEvent> EventStory::read_on(Context& context, const client::His
     if (!known.contains(key_of(original)) && fresh.insert(key_of(original)).second)
       told_.push_back(std::move(original));
   }
-  std::ranges::stable_sort(told_, {}, client::moment_of);
+  client::sort_by_time(told_);
   put_into_words(told_);
   events.clear();
   std::ranges::copy_if(told_, std::back_inserter(events),
