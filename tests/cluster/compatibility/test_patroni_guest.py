@@ -12,7 +12,7 @@ from herd.writer import Writer, lost_writes, prepare, two_writers
 
 pytestmark = pytest.mark.long
 
-# Patroni's least ttl, which counts as soon as one Patroni takes part (docs/configuration.md).
+# Patroni's least ttl, which counts as soon as one Patroni takes part (docs/reference/configuration.md).
 TIMING = {"ttl": 20, "loop_wait": 2, "retry_timeout": 3}
 
 

@@ -488,11 +488,11 @@ class Intended(NamedTuple):
 
 READ_ROUTES = "/(patroni|cluster|history|config|failsafe|metrics|liveness|readiness)"
 INTENDED: tuple[Intended, ...] = (
-    Intended(rf".* \| (HEAD|OPTIONS) {READ_ROUTES}.*", "503", "200|503|502", "the status of GET (docs/rest.md): a probe by HEAD means what it says"),
+    Intended(rf".* \| (HEAD|OPTIONS) {READ_ROUTES}.*", "503", "200|503|502", "the status of GET (docs/reference/rest.md): a probe by HEAD means what it says"),
     Intended(r"n2 is promoted \| n2 \| \w+ /+(primary/?|master|read-write)?(\?.*)?", "200", "503", "no client is sent to a server that takes no writes yet"),
-    Intended(r".* \| fields of \S+ \.matriarch(\..*)?", "absent", ".*", "a field of our own (docs/rest.md)"),
-    Intended(r".* \| metric matriarch_.*", "absent", ".*", "a metric of our own (docs/rest.md)"),
-    Intended(r"(.*no store|failsafe) \| n\d \| GET /(cluster|history|config)", "dropped", "503", "an answer instead of a dropped connection (docs/rest.md)"),
+    Intended(r".* \| fields of \S+ \.matriarch(\..*)?", "absent", ".*", "a field of our own (docs/reference/rest.md)"),
+    Intended(r".* \| metric matriarch_.*", "absent", ".*", "a metric of our own (docs/reference/rest.md)"),
+    Intended(r"(.*no store|failsafe) \| n\d \| GET /(cluster|history|config)", "dropped", "503", "an answer instead of a dropped connection (docs/reference/rest.md)"),
     Intended(r".* \| \w+ /replica\?replication_state=.*", "200", "503", "a filter that the Patroni beside us does not know yet"),
     Intended(r"paused, the lock is another's \| n\d \| (GET /readiness.*|fields of (/cluster .*\.state|\S+ \.replication.*)|metric patroni_postgres_streaming)",
              r'503|"running"|gauge 0 .*|absent', ".*", "a standby goes on streaming while nobody knows where the new leader is"),
