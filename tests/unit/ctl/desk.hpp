@@ -13,6 +13,7 @@
 namespace matriarch::ctl {
 
 namespace asio = boost::asio;
+using client::Call;
 using ports::StoreResult;
 using Done = StoreResult<model::Revision>;
 
