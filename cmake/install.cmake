@@ -6,6 +6,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${packaging}/matr
 
 install(TARGETS matriarch matriarch-guardian DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT matriarch)
 install(DIRECTORY ${packaging}/samples/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT matriarch)
+install(FILES ${PROJECT_SOURCE_DIR}/CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT matriarch)
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT matriarch FILES_MATCHING PATTERN "*.md" PATTERN "*.png")
 
 # One unit for the one node of a host, and a template for several: matriarch@orders runs /etc/matriarch/orders.yml.
