@@ -84,7 +84,15 @@ std::optional<TextMistake> find_mistake(std::string_view text) {
 
 std::expected<std::string, TextMistake> read_saved_text(std::string_view bytes) {
   std::string text(bytes);
-  if (bytes.substr(0, 4).contains('\0')) return text;  // YAML 1.2, 5.2: wider characters, which yaml-cpp decodes
+  // YAML 1.2, 5.2: wider characters. yaml-cpp decodes them, but would misread what `>>` has added, and old Macs' lines.
+  if (const auto start = bytes.substr(0, 4);
+      start.contains('\0') && start.find_first_not_of('\0') != std::string::npos) {
+    const bool is_mixed = bytes.size() % 2 != 0 || (bytes.ends_with('\n') && bytes[bytes.size() - 2] != '\0');
+    if (is_mixed) return std::unexpected(TextMistake{0, "begins as UTF-16, and ends otherwise: save it as UTF-8"});
+    if (bytes.contains('\r') && !bytes.contains('\n'))
+      return std::unexpected(TextMistake{0, "is UTF-16 without line feeds: save it as UTF-8"});
+    return text;
+  }
   if (text.starts_with(kUtf8Mark)) text.erase(0, kUtf8Mark.size());
   boost::replace_all(text, "\r\n", "\n");
   std::ranges::replace(text, '\r', '\n');

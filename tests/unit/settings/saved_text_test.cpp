@@ -41,6 +41,11 @@ TEST(SavedText, WideCharactersArriveWholeOrNotAtAll) {
   ASSERT_TRUE(document) << to_text(document.error());
   EXPECT_EQ(document->value, (boost::json::value{{"a", "č🚀"}}));
   EXPECT_THAT(error_of("\xFF\xFE\0\0\0\xD8\0\0"s), HasSubstr("save the file as UTF-8"));
+  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "tags:\n  nofailover: true\n"),
+              HasSubstr("ends otherwise"));
+  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "b: 22\n"), HasSubstr("ends otherwise"));
+  EXPECT_THAT(error_of("\xFF\xFE" + utf16("# x\ra: 1\r", true)), HasSubstr("without line feeds"));
+  EXPECT_THAT(error_of(std::string(64, '\0')), HasSubstr("control character"));
   EXPECT_THAT(error_of("a: 1\n\0\0\0\0"s), HasSubstr("control character"));
 }
 
