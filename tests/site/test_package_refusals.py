@@ -48,6 +48,8 @@ def test_it_refuses_beside_a_router_of_the_release_before(cluster, gate):
     cluster.type("matriarch edit-config --force -s matriarch.routers.app-haproxy.edition=null")
     for host in (cluster.hosts[0], gate):
         assert "routers older than 0.4.0: app-haproxy." in refusal(host)
+    cluster.type("matriarch edit-config --force -s matriarch.routers.app-haproxy.edition=1")
+    assert "routers older than 0.4.0: app-haproxy." in refusal(gate)
     route(gate, cluster, "haproxy")
 
 
@@ -68,8 +70,10 @@ def test_the_variable_overrules_that(cluster):
     cluster.settle()
 
 
-def test_it_installs_where_nothing_is_in_the_way(gate):
-    assert "matriarch:" not in gate.type(INSTALL)
+def test_it_installs_where_nothing_is_in_the_way(cluster, gate):
+    """Neither a pooler that was removed while a member was down, nor a variable of root's."""
+    cluster.type("matriarch edit-config --force -s 'matriarch.routers.gone-pgbouncer={program: pgbouncer, leaving: {host: gone, port: 6432}}'")
+    assert "matriarch:" not in gate.type(INSTALL, PATRONI_SCOPE="another")
     assert not is_old(gate)
 
 
