@@ -2,11 +2,14 @@
 include(GNUInstallDirs)
 set(packaging ${PROJECT_SOURCE_DIR}/packaging)
 set(made ${PROJECT_BINARY_DIR}/packaging)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${packaging}/matriarch.service ${packaging}/man/commands.roff)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${packaging}/matriarch.service ${packaging}/man/commands.roff CHANGELOG.md)
 
 install(TARGETS matriarch matriarch-guardian DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT matriarch)
 install(DIRECTORY ${packaging}/samples/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT matriarch)
-install(FILES ${PROJECT_SOURCE_DIR}/CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT matriarch)
+file(READ CHANGELOG.md changes)
+string(REPLACE "](docs/" "](" changes "${changes}")  # it lies among the pages there
+file(WRITE ${made}/CHANGELOG.md "${changes}")
+install(FILES ${made}/CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT matriarch)
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT matriarch FILES_MATCHING PATTERN "*.md" PATTERN "*.png")
 
 # One unit for the one node of a host, and a template for several: matriarch@orders runs /etc/matriarch/orders.yml.
