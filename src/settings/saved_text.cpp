@@ -85,8 +85,8 @@ std::optional<TextMistake> find_mistake(std::string_view text) {
 std::expected<std::string, TextMistake> read_saved_text(std::string_view bytes) {
   std::string text(bytes);
   // YAML 1.2, 5.2: wider characters. yaml-cpp decodes them, but would misread what `>>` has added, and old Macs' lines.
-  if (const auto start = bytes.substr(0, 4);
-      start.contains('\0') && start.find_first_not_of('\0') != std::string::npos) {
+  if (const auto start = bytes.substr(0, 2);
+      start == "\xFF\xFE" || start == "\xFE\xFF" || std::ranges::count(start, '\0') == 1) {
     const bool is_mixed = bytes.size() % 2 != 0 || (bytes.ends_with('\n') && bytes[bytes.size() - 2] != '\0');
     if (is_mixed) return std::unexpected(TextMistake{0, "begins as UTF-16, and ends otherwise: save it as UTF-8"});
     if (bytes.contains('\r') && !bytes.contains('\n'))
