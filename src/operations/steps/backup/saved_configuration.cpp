@@ -104,8 +104,7 @@ void push_note(BackupTool& tool, const std::string& name, const std::string& tex
 
 void put_access_lines(json::object& dynamic, const std::string& key, std::string_view file) {
   if (are_shared(dynamic, key, file)) return;
-  json::value& section = dynamic["postgresql"];
-  json::object& shared = section.is_object() ? section.get_object() : section.emplace_object();
+  json::object& shared = model::make_section(dynamic, "postgresql");
   for (const char* role : {"_primary", "_replica", "_standby_leader"}) shared.erase(key + role);
   shared[key] = rules_in(file);
 }
