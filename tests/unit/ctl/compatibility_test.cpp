@@ -113,7 +113,7 @@ TEST(Compatibility, GlobalOptionsAreThoseOfTheHelp) {
 }
 
 TEST(Compatibility, SchemesOfStoreAddressesAreThoseOfTheCode) {
-  const std::string text = document::text_of(document::kProject / "src/ctl/reaching/dcs_url.cpp");
+  const std::string text = document::text_of(document::kProject / "src/client/dcs_url.cpp");
   Names described;
   for (const auto& row : document::rows_of("schemes")) {
     for (const auto& scheme : document::codes_in(row.at(0))) {
