@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <boost/algorithm/string/replace.hpp>
+#include <boost/locale/encoding_utf.hpp>
 #include <vector>
 
 #include "model/utf8.hpp"
@@ -23,6 +25,20 @@ constexpr std::array kOddBlanks{Named{"\xC2\xA0", "a no-break space (U+00A0)", "
                                 Named{"\xE2\x80\x8B", "a zero-width space (U+200B)", "\\u200b"},
                                 Named{"\xE2\x81\xA0", "a word joiner (U+2060)", "\\u2060"},
                                 Named{"\xEF\xBB\xBF", "a byte-order mark (U+FEFF)", "\\ufeff"}};
+
+std::optional<std::string> from_utf16(std::string_view bytes, bool is_little) {
+  // What `>>` has added would decode as Chinese.
+  if (bytes.size() % 2 != 0 || (bytes.ends_with('\n') && bytes[bytes.size() - 2] != '\0')) return std::nullopt;
+  std::u16string units(bytes.size() / 2, 0);
+  bytes.copy(reinterpret_cast<char*>(units.data()), bytes.size());
+  if (is_little != (std::endian::native == std::endian::little))
+    std::ranges::transform(units, units.begin(), std::byteswap<char16_t>);
+  try {
+    return boost::locale::conv::utf_to_utf<char>(units, boost::locale::conv::stop);
+  } catch (const boost::locale::conv::conversion_error&) {
+    return std::nullopt;
+  }
+}
 
 std::string_view line_at(std::string_view text, int line) {
   for (; line > 1; --line) {
@@ -84,14 +100,12 @@ std::optional<TextMistake> find_mistake(std::string_view text) {
 
 std::expected<std::string, TextMistake> read_saved_text(std::string_view bytes) {
   std::string text(bytes);
-  // YAML 1.2, 5.2: wider characters. yaml-cpp decodes them, but would misread what `>>` has added, and old Macs' lines.
+  // YAML 1.2, 5.2. Not left to yaml-cpp: it would drop what follows a lone carriage return, and replace what is broken.
   if (const auto start = bytes.substr(0, 2);
       start == "\xFF\xFE" || start == "\xFE\xFF" || std::ranges::count(start, '\0') == 1) {
-    const bool is_mixed = bytes.size() % 2 != 0 || (bytes.ends_with('\n') && bytes[bytes.size() - 2] != '\0');
-    if (is_mixed) return std::unexpected(TextMistake{0, "begins as UTF-16, and ends otherwise: save it as UTF-8"});
-    if (bytes.contains('\r') && !bytes.contains('\n'))
-      return std::unexpected(TextMistake{0, "is UTF-16 without line feeds: save it as UTF-8"});
-    return text;
+    const auto decoded = from_utf16(bytes, start[0] == '\xFF' || start.back() == '\0');
+    if (!decoded) return std::unexpected(TextMistake{0, "begins as UTF-16, and is not all that: save it as UTF-8"});
+    text = *decoded;
   }
   if (text.starts_with(kUtf8Mark)) text.erase(0, kUtf8Mark.size());
   boost::replace_all(text, "\r\n", "\n");

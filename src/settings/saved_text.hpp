@@ -19,7 +19,7 @@ struct TextMistake {
 // conversion.
 std::optional<TextMistake> find_mistake(std::string_view text);
 
-// UTF-8 loses its byte-order mark and gets line feeds, and its control characters are refused. UTF-16 stays as it is.
+// Understands UTF-16, a byte-order mark, and the line ends of Windows and of old Macs. Control characters are refused.
 std::expected<std::string, TextMistake> read_saved_text(std::string_view bytes);
 
 // What an editor shows as a blank, or not at all, and YAML takes for a letter; the first one at or after `from`.

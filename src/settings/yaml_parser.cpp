@@ -31,12 +31,11 @@ struct Refused {
   std::string text;
 };
 
-// yaml-cpp (0.7) makes single bytes of the escapes \N and \_, which are U+0085 and U+00A0. Nothing: other bytes are no UTF-8.
-std::optional<std::string> with_whole_characters(std::string_view text) {
+// yaml-cpp (0.7) makes single bytes of the escapes \N and \_, which are U+0085 and U+00A0; the text around them is sound.
+std::string with_whole_characters(std::string_view text) {
   std::string whole;
   for (model::Character next; !text.empty(); text.remove_prefix(next.size)) {
     next = model::first_character(text);
-    if (!next.is_valid && next.point != 0x85 && next.point != 0xA0) return std::nullopt;
     if (!next.is_valid) whole += '\xC2';
     whole += text.substr(0, next.size);
   }
@@ -88,9 +87,7 @@ class Builder : public YAML::EventHandler {
   }
 
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor, const std::string& raw) override {
-    const auto whole = with_whole_characters(raw);
-    if (!whole) refuse(mark, "has bytes that are no text: save the file as UTF-8");
-    const std::string& text = *whole;
+    const std::string text = with_whole_characters(raw);
     const Weight weight{.text = text.size()};
     check(mark, weight);
     if (tag == "?") refuse_odd_blanks(mark, text);

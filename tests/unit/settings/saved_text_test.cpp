@@ -40,11 +40,13 @@ TEST(SavedText, WideCharactersArriveWholeOrNotAtAll) {
       parse_yaml("\xFF\xFE" + utf16("# x\r\na: ", true) + "\x0D\x01\x3D\xD8\x80\xDE" + utf16("\r\n", true), "node.yml");
   ASSERT_TRUE(document) << to_text(document.error());
   EXPECT_EQ(document->value, (boost::json::value{{"a", "č🚀"}}));
-  EXPECT_THAT(error_of("\xFF\xFE\0\0\0\xD8\0\0"s), HasSubstr("save the file as UTF-8"));
+  EXPECT_THAT(error_of("\xFF\xFE\0\0\0\xD8\0\0"s), HasSubstr("save it as UTF-8"));
   EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "tags:\n  nofailover: true\n"),
-              HasSubstr("ends otherwise"));
-  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "b: 22\n"), HasSubstr("ends otherwise"));
-  EXPECT_THAT(error_of("\xFF\xFE" + utf16("# x\ra: 1\r", true)), HasSubstr("without line feeds"));
+              HasSubstr("is not all that"));
+  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "b: 22\n"), HasSubstr("is not all that"));
+  EXPECT_EQ(read_saved_text("\xFF\xFE" + utf16("# x\ra: 1\r\n", true)), "# x\na: 1\n");
+  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: x", true) + "\0\xDC"s), HasSubstr("is not all that"));
+  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: x\0y"s, true)), HasSubstr("control character"));
   EXPECT_THAT(error_of(std::string(64, '\0')), HasSubstr("control character"));
   EXPECT_THAT(error_of("a: 1\n\0\0\0\0"s), HasSubstr("control character"));
 }
