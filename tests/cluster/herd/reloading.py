@@ -10,12 +10,19 @@ MANUAL = system.PROJECT / "docs/reference/configuration.md"
 
 
 def keys_that_say_reload():
-    """From the manual's tables, which a unit test keeps equal to settings/key_table.cpp. A row may be `a.b`, `.c`."""
-    keys = set()
-    for cell in re.findall(r"^\| (`[^|]*`) \|.*\| reload \|", MANUAL.read_text(), re.MULTILINE):
-        first, *siblings = re.findall(r"`([^`]+)`", cell)
-        keys |= {first, *(first.rpartition(".")[0] + name for name in siblings)}
-    return keys
+    """From the manual's tables, which a unit test keeps equal to settings/key_table.cpp.
+
+    It stands in their row, or above their table. A row may have several keys, and a section those of another that it does not list."""
+    says_reload = {}
+    for section in MANUAL.read_text().split("<!-- local keys -->")[1].split("<!-- end -->")[0].split("\n#### "):
+        for names, rest in re.findall(r"^\| (`.*?`) (\|.*)", section, re.M):
+            first, *others = re.findall(r"`(.*?)`", names)
+            for key in (first, *(first.rpartition(".")[0] + other for other in others)):
+                says_reload[key] = "| reload |" in rest or "A change counts after a reload." in section
+    users = "postgresql.authentication."
+    for listed, twin in (("etcd3.", "etcd."), ("zookeeper.", "exhibitor."), (users + "replication.", users + "superuser."), (users + "replication.", users + "rewind.")):
+        says_reload = {twin + key.removeprefix(listed): says for key, says in says_reload.items() if key.startswith(listed)} | says_reload
+    return {key for key, says in says_reload.items() if says}
 
 
 def change(node, section, **values):
