@@ -23,8 +23,9 @@ class Release:
             pytest.skip(f"{what} came with {version[0]}.{version[1]}.0")
 
     def needs_command(self, command):
-        """The first two releases have the same version."""
-        if system.run([self.programs / "matriarch", command, "--help"]).returncode != 0:
+        """The first two releases have the same version. The first answers for any word with its general help."""
+        asked = system.run([self.programs / "matriarch", command, "--help"])
+        if asked.returncode != 0 or not asked.stdout.startswith("Usage:"):
             pytest.skip(f"this release has no `{command}`")
 
 
