@@ -56,7 +56,7 @@ def test_apt_finds_each_architecture_and_the_release_before(published, releaser,
 
 def test_the_package_has_the_manual_of_the_tag(deb):
     installed = set(re.findall(r" \./usr/share/doc/matriarch/((?!licenses).*\.md)$", output("dpkg-deb", "--contents", deb), re.M))
-    assert installed == {str(page.relative_to(PROJECT / "docs")) for page in PROJECT.glob("docs/**/*.md")}
+    assert installed == {"CHANGELOG.md"} | {str(page.relative_to(PROJECT / "docs")) for page in PROJECT.glob("docs/**/*.md")}
 
 
 def test_the_list_of_libraries_has_all_that_the_linker_gets(files):
