@@ -89,6 +89,7 @@ struct DynamicSettings {
   Milliseconds storage_stall_after{10'000};        // of a disk below the data or its WAL that writes nothing; 0 = never
   std::int64_t ballast = 64 << 20;                 // bytes kept in pg_wal, and given up when its disk is full
   std::int64_t slot_wal_budget = 0;                // bytes; 0: none
+  std::int64_t server_log_size = 0;                // bytes of all files of PostgreSQL's log; 0: it goes to our output
   bool keep_logical_slots = true;                  // the primary drops none for being idle
   bool derive_parameters = false;                  // each member fits memory, WAL and workers to its host
   bool api_login_optional = false;                 // some members have no login for the API yet
@@ -372,6 +373,7 @@ struct Settings {
   std::string authority_keyfile;     // signs the certificates of new nodes
   std::string unit;                  // of systemd, that runs this node; empty: none. No key sets it
   std::string run_dir;               // holds the page and the sockets; empty: chosen by runtime
+  std::string server_log_dir;        // of the files of PostgreSQL's log; empty: beside the data
 
   StoreKind store_kind() const;
   bool uses_embedded_store() const { return store_kind() == StoreKind::kEmbedded; }

@@ -55,6 +55,8 @@ struct World {
   Admission admission = {};
   ReadPeers read_peers = {};    // empty: the dashboard plots this member alone
   RunCommand run_command = {};  // for the dashboard
+  std::function<boost::asio::awaitable<Answer>(net::HttpRequest)> logs = {};  // a page of PostgreSQL's log
+  std::function<std::optional<std::uint64_t>()> log_lines_dropped = {};       // asked for /metrics
 };
 
 class Api {

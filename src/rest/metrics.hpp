@@ -42,6 +42,7 @@ struct ApiCounters {
   double seconds = 0;                         // spent answering, in total
   std::optional<model::WallTime> certificate_end, store_certificate_end;
   std::optional<StoreDisk> store_disk;
+  std::optional<std::uint64_t> log_lines_dropped;  // nothing: PostgreSQL's log goes to no files of ours
   FailoverPhases failovers;
   StatusResults status;
 };

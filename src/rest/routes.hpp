@@ -21,6 +21,7 @@ enum class Route {
   kGetRecords, kPostRecords,   // below /matriarch/history/
   kLookAtLogins, kChangeLogins,  // POST too: both are for admins
   kStep, kLookAtStep,            // of long operations; the same
+  kLogs,                         // PostgreSQL's log; the same
   kNotSupported,     // 501
 };
 
