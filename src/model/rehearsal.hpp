@@ -82,10 +82,11 @@ struct Inventory {
   std::optional<ProxyHba> proxy_hba = {};
   std::optional<bool> commit_seen = {};  // postgres/rehearsal/commits.hpp
   std::optional<OtherSiteSeen> other_site = {};
+  std::optional<Versions> locales = {};  // of the C library, that the server needs. No version: nothing is sorted by it
 };
 BOOST_DESCRIBE_STRUCT(Inventory, (),
                       (virtual_ip, census, settings, build, collations, libraries, extensions, ways_in, proxy_hba,
-                       commit_seen, other_site))
+                       commit_seen, other_site, locales))
 
 struct Rehearsal {
   std::map<std::string, std::vector<ProbeResult>> probes = {};  // by the name of the check. Empty: all is well

@@ -95,6 +95,7 @@ struct DynamicSettings {
   bool api_login_optional = false;                 // some members have no login for the API yet
   BackupSettings backup;
   std::map<MemberName, MaintenanceNote> maintenance;  // of single members
+  std::map<MemberName, Milliseconds> read_only;    // the members for reading, each with the longest transaction that it allows
   std::optional<StandbyClusterSettings> standby_cluster;
   int max_timelines_history = 0;
   Milliseconds member_slots_ttl{1'800'000};
