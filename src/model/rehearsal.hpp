@@ -9,6 +9,7 @@
 #include "model/json_codec.hpp"
 #include "model/next_step.hpp"
 #include "model/other_site.hpp"
+#include "model/server_load.hpp"
 
 namespace matriarch::model {
 
@@ -23,14 +24,6 @@ struct ProbeResult {
   std::optional<NextStep> step = {};  // without this and `next`: the step of the check
 };
 BOOST_DESCRIBE_STRUCT(ProbeResult, (), (says, next, unknown, excused, if_serving, unreached, step))
-
-// What fills up over days, for the dashboard.
-struct ServerLoad {
-  std::int64_t connections = 0, max_connections = 0;
-  std::int64_t oldest_transaction_seconds = 0;  // open or prepared; 0: there is none
-  std::int64_t transaction_id_age = 0;          // of the oldest database
-};
-BOOST_DESCRIBE_STRUCT(ServerLoad, (), (connections, max_connections, oldest_transaction_seconds, transaction_id_age))
 
 struct Archiver {
   bool on = false;

@@ -87,6 +87,8 @@ struct DynamicSettings {
   Milliseconds takeover_after{300};
   std::optional<Milliseconds> unresponsive_after;  // of a primary that takes no connections; 0 = never, nothing: by the timing
   Milliseconds storage_stall_after{10'000};        // of a disk below the data or its WAL that writes nothing; 0 = never
+  Milliseconds lock_queue_after{10'000};           // from then on a queue for a lock is a finding; 0 = never
+  Milliseconds old_transaction_after{7'200'000};   // the same for a transaction that holds back vacuum
   std::int64_t ballast = 64 << 20;                 // bytes kept in pg_wal, and given up when its disk is full
   std::int64_t slot_wal_budget = 0;                // bytes; 0: none
   std::int64_t server_log_size = 0;                // bytes of all files of PostgreSQL's log; 0: it goes to our output

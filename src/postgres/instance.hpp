@@ -69,6 +69,7 @@ class Instance final : public ports::Postgres {
 
  private:
   friend class Rehearsal;
+  friend class ActivityDesk;
   std::shared_ptr<Site> site_;
 };
 

@@ -51,6 +51,8 @@ struct World {
   std::function<boost::asio::awaitable<Answer>(bool is_for_admin)> cluster = {};  // the same
   std::function<boost::asio::awaitable<Answer>(net::HttpRequest)> logins = {};  // pg_hba and passwords of this node
   std::function<boost::asio::awaitable<Answer>(net::HttpRequest, std::string actor)> steps = {};   // its part in long operations
+  std::function<boost::asio::awaitable<Answer>(bool is_for_admin)> activity = {};      // what its server is doing
+  std::function<boost::asio::awaitable<Answer>(std::string id)> end_session = {};
   bool is_held = false;  // by one of them: its agent makes no decisions
   Admission admission = {};
   ReadPeers read_peers = {};    // empty: the dashboard plots this member alone

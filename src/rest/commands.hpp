@@ -38,6 +38,8 @@ class Looks {
   void note_event() { last_event_ = clocks_.now(); }
   // `matriarch what-if MEMBER=down`. The member is known.
   boost::asio::awaitable<Answer> without(std::string member);
+  // `matriarch top`. Only an admin gets the texts of queries.
+  boost::asio::awaitable<Answer> top(bool is_for_admin);
 
  private:
   boost::asio::awaitable<bool> take_turn(model::Instant deadline);

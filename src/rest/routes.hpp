@@ -22,6 +22,7 @@ enum class Route {
   kLookAtLogins, kChangeLogins,  // POST too: both are for admins
   kStep, kLookAtStep,            // of long operations; the same
   kLogs,                         // PostgreSQL's log; the same
+  kActivity, kTop, kEndSession,  // this server's sessions; those of all members; POST, for admins
   kNotSupported,     // 501
 };
 

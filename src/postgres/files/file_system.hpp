@@ -6,7 +6,9 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
+#include "model/server_load.hpp"
 #include "model/trouble.hpp"
 
 namespace matriarch::postgres {
@@ -17,6 +19,7 @@ inline constexpr std::uint64_t kLeastFreeBytes = 32 << 20;
 struct FileSystemLook {
   model::Troubles troubles = {};
   int used = 0;  // percent, of room or inodes
+  std::vector<model::DiskRoom> disks = {};
   void add(const FileSystemLook& other);
 };
 
