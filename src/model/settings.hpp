@@ -87,6 +87,7 @@ struct DynamicSettings {
   Milliseconds takeover_after{300};
   std::optional<Milliseconds> unresponsive_after;  // of a primary that takes no connections; 0 = never, nothing: by the timing
   Milliseconds storage_stall_after{10'000};        // of a disk below the data or its WAL that writes nothing; 0 = never
+  Milliseconds dead_client_after{0};               // of a client whose host acknowledges nothing; 0 = left to the kernel
   Milliseconds lock_queue_after{10'000};           // from then on a queue for a lock is a finding; 0 = never
   Milliseconds old_transaction_after{7'200'000};   // the same for a transaction that holds back vacuum
   std::int64_t ballast = 64 << 20;                 // bytes kept in pg_wal, and given up when its disk is full
