@@ -28,7 +28,9 @@ constexpr std::array kOddBlanks{Named{"\xC2\xA0", "a no-break space (U+00A0)", "
 
 std::optional<std::string> from_utf16(std::string_view bytes, bool is_little) {
   // What `>>` has added would decode as Chinese.
-  if (bytes.size() % 2 != 0 || (bytes.ends_with('\n') && bytes[bytes.size() - 2] != '\0')) return std::nullopt;
+  const auto after_last_zero = bytes.substr(bytes.rfind('\0') + 1);
+  if (bytes.size() % 2 != 0 || after_last_zero.contains(": ") || (bytes.ends_with('\n') && after_last_zero != "\n"))
+    return std::nullopt;
   std::u16string units(bytes.size() / 2, 0);
   bytes.copy(reinterpret_cast<char*>(units.data()), bytes.size());
   if (is_little != (std::endian::native == std::endian::little))
@@ -92,7 +94,8 @@ std::optional<TextMistake> find_mistake(std::string_view text) {
     const std::uint32_t c = next.point;
     if (c == '\n') ++line;
     if ((c < 0x20 && c != '\n' && c != '\r' && c != '\t') || c == 0x7F)
-      return TextMistake{line, fmt::format("has a control character (0x{:02x})", c)};
+      return TextMistake{line, fmt::format("has a control character (0x{:02x})", c),
+                         c == 0 ? "UTF-32 has those: save the file as UTF-8" : ""};
     if (!next.is_valid) return TextMistake{line, "is not UTF-8", "save the file as UTF-8"};
   }
   return std::nullopt;

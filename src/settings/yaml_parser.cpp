@@ -61,6 +61,7 @@ struct Frame {
   std::string path;
   json::value value;                          // array or object
   std::optional<std::string> key;             // the key whose value comes next
+  int key_at = -1;                            // its place in the text
   bool key_merges = false;                    // it is "<<"
   std::set<std::string, std::less<>> given;   // keys given here, not merged
   std::vector<json::array> merges;            // mappings to merge, one list for each "<<"
@@ -76,7 +77,11 @@ class Builder : public YAML::EventHandler {
   }
   void OnDocumentEnd() override {}
 
-  void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override { add(mark, anchor, nullptr, {}, "null"); }
+  void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    // yaml-cpp takes a last line without a colon for a key, and gives it a null at the key's own place.
+    if (!stack_.empty() && stack_.back().key && stack_.back().key_at == mark.pos) refuse(mark, "has a line that is no `key: value`");
+    add(mark, anchor, nullptr, {}, "null");
+  }
 
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     const auto found = anchors_.find(anchor);
@@ -211,6 +216,7 @@ class Builder : public YAML::EventHandler {
   void begin_pair(const YAML::Mark& mark, std::string_view key) {
     Frame& frame = stack_.back();
     frame.key = std::string(key);
+    frame.key_at = mark.pos;
     frame.key_merges = false;
     const std::string path = child_path();
     if (!frame.given.emplace(key).second) {

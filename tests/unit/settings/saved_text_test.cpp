@@ -44,11 +44,24 @@ TEST(SavedText, WideCharactersArriveWholeOrNotAtAll) {
   EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "tags:\n  nofailover: true\n"),
               HasSubstr("is not all that"));
   EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "b: 22\n"), HasSubstr("is not all that"));
+  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "b: 222"), HasSubstr("is not all that"));
+  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n# x", true) + "\nb: 22"), HasSubstr("is not all that"));
+  EXPECT_THAT(error_of("\xFF\xFE\0\0a\0\0\0:\0\0\0"s), HasSubstr("save the file as UTF-8")) << "UTF-32";
+  EXPECT_THAT(error_of("\0\0\xFE\xFF\0\0\0a\0\0\0:"s), HasSubstr("save the file as UTF-8")) << "UTF-32";
   EXPECT_EQ(read_saved_text("\xFF\xFE" + utf16("# x\ra: 1\r\n", true)), "# x\na: 1\n");
   EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: x", true) + "\0\xDC"s), HasSubstr("is not all that"));
   EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: x\0y"s, true)), HasSubstr("control character"));
   EXPECT_THAT(error_of(std::string(64, '\0')), HasSubstr("control character"));
   EXPECT_THAT(error_of("a: 1\n\0\0\0\0"s), HasSubstr("control character"));
+}
+
+TEST(SavedText, ALastLineWithoutAColonIsRefused) {
+  for (const char* text : {"a: 1\ntags:\n  x: 1\n  nofailover true", "a: 1\nb: 2\n\nnofailover true\n",
+                           "a: 1\nb: 2\n\nname:db1", "a: 1\nb: 2\n\n'name'"}) {
+    EXPECT_THAT(error_of(text), HasSubstr("node.yml:4")) << text;
+  }
+  for (const char* text : {"a: 1\nb:", "a: 1\nb: ~", "a: 1\n? b", "a: {b, c}", "a: {b: }", "a:\n- \n- b:", "a: 1\n:"})
+    EXPECT_EQ(error_of(text), "") << text;
 }
 
 TEST(SavedText, ABlankThatIsNoneIsNamed) {
