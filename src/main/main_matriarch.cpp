@@ -80,16 +80,26 @@ int not_understood(const std::string& name, const std::string& why) {
   return 2;
 }
 
+// Whoever saves the output in a file must learn that the file lacks it. The reader of a pipe may leave when it has enough.
+int unless_output_is_lost(int code) {
+  std::error_code unknown;
+  const auto kind = std::filesystem::status("/dev/stdout", unknown).type();
+  const bool is_written = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
+  if (is_written || kind == std::filesystem::file_type::fifo || kind == std::filesystem::file_type::socket) return code;
+  std::fputs("Error: the output could not be written. Is its disk full? What the command has changed stays changed\n", stderr);
+  return code == 0 ? 1 : code;
+}
+
 int serve(const std::string& name, const Words& words) {
   const auto request = parse_service(words);
   if (!request) return not_understood(name, request.error());
   switch (request->mode) {
     case ServiceRequest::Mode::kRun: return run_service(request->file, request->forms_alone);
-    case ServiceRequest::Mode::kValidate: return validate_configuration(request->file, request->ignores_listen_port, request->prints);
+    case ServiceRequest::Mode::kValidate: return unless_output_is_lost(validate_configuration(request->file, request->ignores_listen_port, request->prints));
     case ServiceRequest::Mode::kGenerateSample: return generate_sample(request->file);
     case ServiceRequest::Mode::kGenerate: return generate_configuration(request->dsn, request->file);
-    case ServiceRequest::Mode::kVersion: return print_version(name);
-    case ServiceRequest::Mode::kHelp: return help(name);
+    case ServiceRequest::Mode::kVersion: return unless_output_is_lost(print_version(name));
+    case ServiceRequest::Mode::kHelp: return unless_output_is_lost(help(name));
   }
   return 2;
 }
@@ -121,7 +131,7 @@ int run_matriarch(int argc, char** argv, Words words) {
   if (words.empty() && !names_configuration(process_environment())) return first_screen();
   if (words.empty()) return serve("matriarch", words);
   const std::string first = words[0];
-  if (first == "help") return usage(stdout, 0);
+  if (first == "help") return unless_output_is_lost(usage(stdout, 0));
   // Started by the guardian.
   if (first == "agent" && words.size() == 3) return run_agent(words[1], words[2]);
   if (first == "store" && words.size() >= 3 && !is_store_command(words[1])) {
@@ -136,7 +146,7 @@ int run_matriarch(int argc, char** argv, Words words) {
   if (first == "may-replace" && words.size() == 3) return run_replacement_check(words[1], words[2]);
   if (first == "witness") return bear_witness("matriarch", {words.begin() + 1, words.end()});
   if (first == "run") return serve("matriarch", {words.begin() + 1, words.end()});
-  if (is_operator_command(words)) return run_operator(argc, argv);
+  if (is_operator_command(words)) return unless_output_is_lost(run_operator(argc, argv));
   if (const auto wrong = what_is_no_command(words)) return not_understood("matriarch", *wrong);
   return serve("matriarch", words);
 }
@@ -147,7 +157,7 @@ int main(int argc, char** argv) {
   const std::string name = std::filesystem::path(argv[0]).filename().string();
   const Words words(argv + 1, argv + argc);
   // Under a name of Patroni's it is that program, whatever the arguments.
-  if (name == "patronictl") return run_operator(argc, argv);
+  if (name == "patronictl") return unless_output_is_lost(run_operator(argc, argv));
   if (name == "patroni") return serve(name, words);
   if (name == "patroni_raft_controller") return bear_witness(name, words);
   if (name == "patroni_barman") return matriarch::tools::barman(words);

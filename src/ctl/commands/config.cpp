@@ -99,9 +99,12 @@ int edit_config(Context& context, Tally& tally, const std::string& cluster_name,
   if (tally.only_says("PUT", "config")) return 0;
   if (options.reads_stdin() && !options.force && !tally.as_json()) {
     context.out() << "Use --force option to apply changes\n";
+    return context.strict() ? 1 : 0;
+  }
+  if (!options.force && !context.prompt().confirm("Apply these changes?")) {
+    if (context.strict()) throw Aborted{};
     return 0;
   }
-  if (!options.force && !context.prompt().confirm("Apply these changes?")) return 0;
   client::write_tried_configuration(context, cluster_name, *cluster, wanted);
   context.out() << "Configuration changed\n";
   return 0;

@@ -710,6 +710,16 @@ TEST_F(Commands, ShowsTheConfigurationAsYaml) {
   EXPECT_EQ(desk.out, "");
 }
 
+TEST_F(Commands, AnEditThatIsNotAppliedIsNoSuccessButForPatronisTool) {
+  desk.shelf.cluster.config->document = object(R"({"ttl":30})");
+  for (const auto& [program, code] : {std::pair{"matriarch", 1}, {"patronictl", 0}}) {
+    desk.program = program;
+    EXPECT_EQ(desk.run({"edit-config", "-s", "ttl=40"}, "n\n"), code);
+    EXPECT_EQ(desk.run({"edit-config", "--apply", "-"}, "ttl: 40\n"), code);
+    EXPECT_THAT(desk.shelf.written, ElementsAre());
+  }
+}
+
 TEST_F(Commands, EditsTheConfigurationByOptions) {
   desk.shelf.cluster.config->document = object(R"({"ttl":30,"loop_wait":10,"maximum_lag_on_failover":1048576,"postgresql":{"parameters":{"x":1}}})");
   EXPECT_EQ(desk.run({"edit-config", "-s", "loop_wait=5"}, "y\n"), 0) << desk.err;
