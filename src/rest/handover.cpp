@@ -15,14 +15,6 @@ bool only_sync_standbys(const model::DynamicSettings& dynamic) {
 
 std::string_view title(const HandoverOrder& order) { return order.is_switchover ? "Switchover" : "Failover"; }
 
-// A scheduled request would be accepted now, and missed at its time.
-std::optional<Answer> refuse_never_synchronous(const model::Member& candidate) {
-  const auto of_name = model::why_never_synchronous(candidate.name);
-  if (!of_name && !candidate.tags.nosync()) return std::nullopt;
-  return text(412, fmt::format("switchover is not possible: {} never becomes a synchronous standby: {}", candidate.name,
-                               of_name ? "its name " + *of_name : "it is tagged nosync, or its sync_priority is 0"));
-}
-
 std::optional<Answer> refuse_by_store(const HandoverOrder& order, const model::Cluster& cluster, const model::DynamicSettings& dynamic) {
   if (order.is_switchover && !cluster.is_led_by(order.leader)) return text(412, "leader name does not match");
   if (!order.site.empty() && cluster.leader_member() && cluster.leader_member()->site().empty()) {  // it may hand over to anybody
@@ -33,7 +25,6 @@ std::optional<Answer> refuse_by_store(const HandoverOrder& order, const model::C
     return text(412, "candidate name does not match with sync_standby");
   }
   if (!cluster.find(order.candidate)) return text(412, "candidate does not exists");
-  if (order.is_switchover && only_sync_standbys(dynamic) && !cluster.sync.is_voter(order.candidate)) return refuse_never_synchronous(*cluster.find(order.candidate));
   return std::nullopt;
 }
 

@@ -114,7 +114,14 @@ void refuse_second_primary(Context& context, const Cluster& cluster, const std::
 void ask_for_synchronous(Context& context, const Cluster& cluster, Handover& order) {
   order.make_synchronous = context.strict() && order.is_switchover() && order.candidate && model::modes_of(cluster).synchronous == model::SynchronousMode::kOn &&
                            !cluster.sync.is_voter(model::MemberName(*order.candidate));
-  if (order.make_synchronous) fmt::print(context.out(), "{} is not a synchronous standby: the leader is asked to make it one first\n", *order.candidate);
+  if (!order.make_synchronous) return;
+  // The leader would accept a schedule, and refuse only at its time.
+  const model::Member* candidate = cluster.find(model::MemberName(*order.candidate));
+  const auto of_name = model::why_never_synchronous(model::MemberName(*order.candidate));
+  if (of_name || (candidate && candidate->tags.nosync())) {
+    throw Failure{fmt::format("{} never becomes a synchronous standby: {}. Choose another candidate", *order.candidate, of_name ? "its name " + *of_name : "it is tagged nosync, or its sync_priority is 0")};
+  }
+  fmt::print(context.out(), "{} is not a synchronous standby: the leader is asked to make it one first\n", *order.candidate);
 }
 
 std::optional<model::WrittenTime> choose_time(Context& context, const Cluster& cluster, const Handover& order) {

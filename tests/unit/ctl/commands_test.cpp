@@ -335,6 +335,22 @@ TEST_F(Commands, SchedulesASwitchover) {
   EXPECT_THAT(desk.calls, ElementsAre("POST " + kA + R"( switchover {"candidate": "pg-b", "leader": "pg-a", "scheduled_at": "2030-03-04T12:52:00+01:00"})"));
 }
 
+TEST_F(Commands, NoSwitchoverIsScheduledToAMemberThatNeverBecomesSynchronous) {
+  desk.program = "matriarch";
+  desk.answer = [](const Call&) { return response(202, "Switchover scheduled"); };
+  desk.shelf.cluster.config->document["synchronous_mode"] = true;
+  desk.shelf.cluster.sync = {.leader = model::MemberName("pg-a"), .voters = {model::MemberName("pg-b")}};
+  add_member(desk.shelf.cluster, "nœud", R"({"api_url":"http://192.0.2.15:8008/patroni","state":"running","role":"replica"})");
+  desk.shelf.cluster.members[model::MemberName("pg-d")].tags.custom["nosync"] = true;
+  for (const char* option : {"--scheduled=+1h", "--dry-run"}) {
+    EXPECT_EQ(desk.run({"switchover", "--force", "--candidate", "nœud", option}), 1);
+    EXPECT_THAT(desk.err, HasSubstr("nœud never becomes a synchronous standby: its name has characters"));
+    EXPECT_EQ(desk.run({"switchover", "--force", "--candidate", "pg-d", option}), 1);
+    EXPECT_THAT(desk.err, HasSubstr("pg-d never becomes a synchronous standby: it is tagged nosync"));
+  }
+  EXPECT_EQ(desk.run({"switchover", "--force", "--candidate", "pg-c", "--scheduled=+1h"}), 0) << desk.err;
+}
+
 TEST_F(Commands, RefusesWhatCannotBe) {
   struct {
     std::vector<std::string> arguments;

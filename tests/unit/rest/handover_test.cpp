@@ -45,18 +45,6 @@ TEST(Handover, WithoutALeaderItIsRefusedWhileALostMemberIsAPrimary) {
   EXPECT_TRUE(lost_members_to_ask(order, half).empty());
 }
 
-TEST(Handover, ACandidateThatTheLeaderCannotMakeSynchronousIsRefusedAtOnce) {
-  auto four = cluster({"a", "c", "nœud", "tagged"});
-  four.members[MemberName("tagged")].tags.custom["nosync"] = true;
-  const auto to = [&](const char* name, model::SynchronousMode mode = model::SynchronousMode::kOn) {
-    return asked({.is_switchover = true, .leader = MemberName("a"), .candidate = MemberName(name), .make_synchronous = true}, four, mode);
-  };
-  EXPECT_EQ(to("c"), "c");
-  EXPECT_EQ(to("nœud"), "412 switchover is not possible: nœud never becomes a synchronous standby: its name has characters that PostgreSQL replaces (it keeps ASCII only)");
-  EXPECT_EQ(to("tagged"), "412 switchover is not possible: tagged never becomes a synchronous standby: it is tagged nosync, or its sync_priority is 0");
-  EXPECT_EQ(to("nœud", model::SynchronousMode::kOff), "nœud");
-}
-
 TEST(Handover, IsCheckedBeforeItIsWritten) {
   using enum model::SynchronousMode;
   const HandoverOrder to_b{true, MemberName("a"), MemberName("b")}, to_c{true, MemberName("a"), MemberName("c")}, to_anybody{true, MemberName("a"), {}};
