@@ -1,6 +1,7 @@
 """A cluster of a release goes over to these programs node by node, while clients write, or the package refuses."""
 import itertools
 import json
+import os
 import time
 
 import pytest
@@ -104,3 +105,15 @@ def test_the_package_refuses_beside_an_older_program(build, earlier):
         system.copy_programs(build, node.programs)
         asked = before_installation(node)
         assert asked.returncode == 1 and "older than 0.4.0: n1. First install 0.4.0 there" in asked.stderr
+
+
+@pytest.mark.parametrize("variable", ["PATRONI_SCOPE", "MATRIARCH_SCOPE"])
+def test_the_package_asks_with_the_variables_of_the_service(partner, variable):
+    with Herd(partner, size=1) as herd:
+        [node] = herd.nodes
+        node.write_settings()
+        node.file.write_text(node.file.read_text().replace(f"scope: {herd.scope}\n", ""))
+        node.process = node.spawn(env=os.environ | {variable: herd.scope})
+        herd.wait_leader(120)
+        asked = before_installation(node)
+        assert (asked.returncode, asked.stderr) == (0, "")
