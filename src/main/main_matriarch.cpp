@@ -107,8 +107,8 @@ int serve(const std::string& name, const Words& words) {
 int bear_witness(const std::string& name, const Words& words) {
   const auto request = parse_service(words);
   if (!request) return not_understood(name, request.error());
-  if (request->mode == ServiceRequest::Mode::kVersion) return print_version(name);
-  if (request->mode == ServiceRequest::Mode::kHelp) return usage(stdout, 0);
+  if (request->mode == ServiceRequest::Mode::kVersion) return unless_output_is_lost(print_version(name));
+  if (request->mode == ServiceRequest::Mode::kHelp) return unless_output_is_lost(usage(stdout, 0));
   if (request->mode != ServiceRequest::Mode::kRun || request->forms_alone) return not_understood(name, "a witness takes a configuration file alone");
   return run_witness(request->file);
 }
