@@ -2,6 +2,7 @@
 #include "fuzz/fuzz.hpp"
 #include "operations/steps/backup/archived_wal.hpp"
 #include "operations/steps/backup/pgbackrest_output.hpp"
+#include "postgres/formats/wal_changes.hpp"
 #include "postgres/formats/wal_file.hpp"
 
 namespace operations = matriarch::operations;
@@ -25,5 +26,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     operations::failure_of([&] { is_found = operations::parse_mark(text, kind).has_value(); });
     expect(!is_found || operations::parse_mark(text, Kind::kAny));
   }
+  namespace postgres = matriarch::postgres;
+  expect(!postgres::parse_wal_change(text) || operations::parse_mark(text, Kind::kAny));
+  const std::string record =
+      postgres::wal_record_at({40}, 1U << 20U, [&](matriarch::model::Lsn from, std::size_t bytes) {
+        return std::string(text.substr(std::min<std::size_t>(from.value, text.size()), bytes));
+      });
+  expect(record.size() <= text.size() && postgres::catalog_rows_in(text, 5).size() <= text.size());
   return 0;
 }

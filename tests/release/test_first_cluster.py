@@ -67,7 +67,7 @@ def test_a_dropped_table_comes_back(hosts):
     primary = leader(hosts)
     in_one_shell(primary, *section("Drop a table, and get it back"))
     assert primary.type("runuser -u postgres -- psql -Atc 'SELECT count(*), max(id) FROM orders' shop") == "1001|1001\n"
-    primary.type("test ! -e /var/lib/postgresql/then && matriarch status")
+    primary.type("matriarch status")
 
 
 def test_apt_refuses_the_repository_with_another_key(hosts, releaser, site):

@@ -49,12 +49,21 @@ def test_no_secret_is_in_the_store_or_a_log(cluster, object_store):
     assert not cluster.type(f"journalctl | grep -rl {S3['AWS_SECRET_ACCESS_KEY']} - /var/lib/matriarch /run/matriarch /var/log/pgbackrest", may_fail=True)
 
 
-def test_the_table_is_fetched_from_a_server_beside(cluster, before_the_drop):
+def test_the_table_comes_back_alone(cluster, before_the_drop):
     (moment, digest), primary = before_the_drop, cluster.settle()
-    for command in sum(commands("Fetching a dropped table"), []):
-        primary.type(command.replace(EXAMPLE_TIME, moment))
+    [searches], [knows_the_moment] = commands("One table back")
+    assert "dropped at" in primary.type(f"{searches} --dry-run")
+    primary.type(knows_the_moment.replace(EXAMPLE_TIME, moment))
     assert primary.ask(DIGEST) == digest
     primary.ask("DROP TABLE orders")
+
+
+def test_a_second_server_has_the_table(cluster, before_the_drop):
+    (moment, digest), primary = before_the_drop, cluster.settle()
+    [[starts, _, removes]] = commands("A second server")
+    primary.type(starts.replace(EXAMPLE_TIME, moment))
+    assert primary.type(f"runuser -u postgres -- psql -h /var/lib/postgresql/then -Atc '{DIGEST}'").strip() == digest
+    primary.type(removes)
 
 
 def test_the_whole_cluster_goes_back(cluster, before_the_drop):

@@ -43,6 +43,7 @@ std::optional<boost::json::object> MemberSteps::run_where_known(const std::strin
     const model::Instant now = services->clock().now();
     assignment->is_dropped = now > assignment->unheard_since.value_or(now) + std::chrono::seconds(20);
     if (assignment->is_dropped) throw Failure{fmt::format("{} does not answer: {}", name, assignment->report.text)};
+    if (on_progress && !assignment->report.text.empty()) on_progress(assignment->report.text);
   }
   if (assignment->report.text == operations::kLacksStep) return std::nullopt;
   if (assignment->report.outcome == Outcome::kFailed)

@@ -9,7 +9,8 @@ namespace matriarch::client {
 struct MemberSteps {
   Client& client;
   std::string cluster, primary;
-  std::map<std::string, std::string> api_urls = {};  // by name
+  std::map<std::string, std::string> api_urls = {};          // by name
+  std::function<void(const std::string&)> on_progress = {};  // is told again and again how far a step is
 
   // Those of Matriarch whose servers run now. There must be a primary.
   static MemberSteps running(Client& client, const std::string& cluster);

@@ -1,7 +1,8 @@
-// restore: to a point in time, beside the cluster or in its place.
+// restore: to a point in time, beside the cluster or in its place; or one table.
 #include <filesystem>
 
 #include "ctl/asking/target_options.hpp"
+#include "ctl/commands/restore_table.hpp"
 #include "ctl/console.hpp"
 #include "operations/tables/kinds.hpp"
 
@@ -10,7 +11,7 @@ namespace {
 
 struct RestoreOptions : OperationOptions {
   TargetOptions target;
-  std::optional<std::string> beside, member;
+  std::optional<std::string> beside, member, table, database, new_name, since;
   bool removes = false;
 };
 
@@ -52,16 +53,48 @@ int restore_in_place(Context& context, Console& console, const RestoreOptions& o
   return console.exit_code(console.submit(std::move(operation)));
 }
 
+TableRequest table_request(Context& context, const RestoreOptions& options, const Arguments& arguments) {
+  if (options.removes || options.member || options.finish || options.rollback || options.attached ||
+      !options.without.empty())
+    arguments.fail("--table does not go with --remove, --member, --finish, --rollback, --without and --attached");
+  if (!options.target.names_an_end() && options.target.timeline) arguments.fail("--timeline needs --to");
+  if (options.since && options.target.names_an_end()) arguments.fail("--since does not go with a target");
+  TableRequest request{.order = {{*options.table, options.database.value_or("")}},
+                       .has_moment = options.target.names_an_end(),
+                       .may_ask = !options.force && !context.answers_in_json()};
+  static_cast<operations::RecoveryTarget&>(request.order.aim) = options.target.read(context.wall_now(), arguments);
+  if (options.beside) request.order.aim.directory = std::filesystem::absolute(*options.beside).string();
+  request.order.new_name = options.new_name.value_or("");
+  if (!options.since) return request;
+  const operations::RecoveryTarget since = TargetOptions{.to = options.since}.read(context.wall_now(), arguments);
+  if (since.kind != "time") arguments.fail("--since wants a time, as in '2030-05-29 14:32+02' or -3d");
+  request.since = since.value;
+  return request;
+}
+
 }  // namespace
 
 int run_restore(Context& context, Words words) {
   RestoreOptions options;
-  Arguments arguments(context, "",
-                      "Bring back the data of an earlier time: in a separate server, or for the whole cluster");
+  Arguments arguments(
+      context, "",
+      "Bring back the data of an earlier time: of one table, in a separate server, or for the whole cluster");
+  arguments
+      .option("--table", options.table,
+              "Only this table, beside the living one. Without a target: as it was before it was dropped, truncated or "
+              "changed",
+              "[SCHEMA.]NAME")
+      .option("--database", options.database, "With --table: its database (default: any)", "NAME")
+      .option("--as", options.new_name,
+              "With --table: its new name (default: its own, with _restored if that is taken)", "NAME")
+      .option("--since", options.since,
+              "With --table: search the WAL back to this time (default: until something is found)", "TIME");
   options.target.add_to(arguments);
   arguments.flag("--to-end", options.target.to_end, "The end of the archive: all that can be brought back")
       .option("--beside", options.beside,
-              "Start a separate, read-only server in this new directory; the cluster is not touched", "DIRECTORY")
+              "Start a separate, read-only server in this new directory; the cluster is not touched. With --table: "
+              "keep the temporary copy in there",
+              "DIRECTORY")
       .flag("--remove", options.removes, "With --beside: stop that server, and remove its directory")
       .option("--member", options.member,
               "With --beside, or without a primary: on this member's host (default: this one)", "NAME")
@@ -71,6 +104,13 @@ int run_restore(Context& context, Words words) {
       .flag("--force", options.force, "Do not ask");
   add_attached(arguments, options.attached);
   arguments.parse(std::move(words));
+  if (options.table) {
+    const TableRequest request = table_request(context, options, arguments);
+    Console console(context, context.cluster_name(std::nullopt));
+    return console.carry_out([&] { return restore_one_table(context, console, request); });
+  }
+  if (options.database || options.new_name || options.since)
+    arguments.fail("--database, --as and --since need --table");
   if (options.removes && (!options.beside || options.target.is_given()))
     arguments.fail("--remove needs --beside, and no target");
   if (!options.target.names_an_end() && !options.removes && !options.finish && !options.rollback)

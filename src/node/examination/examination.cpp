@@ -204,8 +204,9 @@ void examine_server(const model::Settings& settings, Measurements& measured) {
 }
 
 bool is_ending_of_ours(std::string_view ending) {
-  constexpr std::array kWhole{"failed",    "matriarch-old", "matriarch-files", "matriarch.copy", "matriarch.discarded",
-                              "operation", "verify"};
+  constexpr std::array kWhole{
+      "failed", "matriarch-old", "matriarch-files", "matriarch.copy", "matriarch.discarded", "operation",
+      "verify", "table"};
   constexpr std::array kBeforeNumber{"before-restore-", "before-rollback-", "before-upgrade-to-", "promoted-"};
   return std::ranges::contains(kWhole, ending) ||
          std::ranges::any_of(kBeforeNumber, [&](const char* one) { return ending.starts_with(one); });

@@ -45,6 +45,13 @@ void Session::pipe_to(Session& target, const std::string& reading, const std::st
   }
 }
 
+void Session::read_copy(const std::string& sql, const std::function<void(std::string_view)>& take,
+                        model::Milliseconds limit) {
+  const postgres::Deadline deadline = postgres::deadline_in(limit);
+  answer_to(io_, connection_->begin_copy(sql, deadline));
+  for (std::string rows; !(rows = answer_to(io_, connection_->read_copy(deadline))).empty();) take(rows);
+}
+
 Words Session::ask_column(const std::string& sql) {
   Words values;
   for (const Words& row : ask(sql)) values.push_back(row.at(0));

@@ -30,6 +30,8 @@ class Session {
   // which ends well only if all of `reading` has. `passed` is told the bytes of each piece, and may throw.
   void pipe_to(Session& target, const std::string& reading, const std::string& writing,
                const std::function<void(std::size_t)>& passed, model::Milliseconds limit);
+  // `take` is given the data of a COPY TO STDOUT, some whole rows at a time.
+  void read_copy(const std::string& sql, const std::function<void(std::string_view)>& take, model::Milliseconds limit);
   // For what the agent does on a connection of its own. Throws Failure.
   postgres::Connection& connection() { return *connection_; }
   template <typename Outcome>

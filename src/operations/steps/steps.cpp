@@ -10,7 +10,7 @@ const StepWork* find_step(std::string_view name) {
   static const std::array tables{
       server_steps(),  backup_steps(),       restore_steps(),           beside_steps(), upgrade_check_steps(),
       upgrade_steps(), upgrade_copy_steps(), upgrade_aftercare_steps(), store_steps(),  router_steps(),
-      import_steps(),  secret_steps(),       authority_steps(),         site_steps()};
+      import_steps(),  secret_steps(),       authority_steps(),         site_steps(),   table_steps()};
   for (const auto& table : tables) {
     if (const auto found = std::ranges::find(table, name, &StepWork::name); found != table.end()) return &*found;
   }

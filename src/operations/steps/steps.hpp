@@ -45,6 +45,7 @@ std::vector<StepWork> server_steps();
 std::vector<StepWork> backup_steps();
 std::vector<StepWork> restore_steps();
 std::vector<StepWork> beside_steps();
+std::vector<StepWork> table_steps();
 std::vector<StepWork> upgrade_check_steps();
 std::vector<StepWork> upgrade_steps();
 std::vector<StepWork> upgrade_copy_steps();

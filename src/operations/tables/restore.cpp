@@ -53,7 +53,7 @@ void tell_losses(Turn& turn) {
                   "tables; the replication slots, so subscribers and standby clusters must begin anew. "
                   "The cluster's own subscriptions are disabled.\n"
                   "The configuration, pg_hba.conf and your other files stay as they are. The present data is kept in "
-                  "{}.\nFor a single table, --beside is enough.",
+                  "{}.\nFor a single table, --table is enough.",
                   turn.reports.cluster_name, target_text(restore.aim), restore.aim.plan.value_or(WrittenPlan()).says,
                   restore.kept_in));
   if (!emptied.empty())

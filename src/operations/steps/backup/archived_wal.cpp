@@ -6,6 +6,7 @@
 
 #include "model/timestamp.hpp"
 #include "operations/steps/server/private_server.hpp"
+#include "postgres/formats/wal_changes.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "postgres/formats/waldump.hpp"
 #include "system/file.hpp"
@@ -38,6 +39,21 @@ bool tells_of_the_end(const std::string& failure) {
                              [&](const char* words) { return mentions(failure, words); });
 }
 
+// Empty: all of them.
+std::string manager_of(Mark::Kind kind) {
+  switch (kind) {
+    case Mark::Kind::kCommit:
+      return "Transaction";
+    case Mark::Kind::kRestorePoint:
+      return "XLOG";
+    case Mark::Kind::kNewTablespace:
+      return "Tablespace";
+    case Mark::Kind::kAny:
+      break;
+  }
+  return {};
+}
+
 class ArchivedWal {
  public:
   ArchivedWal(const Node& node, BackupTool& tool, const Contents& contents)
@@ -56,18 +72,37 @@ class ArchivedWal {
   std::vector<Mark> read(const Words& files, Mark::Kind kind) {
     const auto key = std::pair(files, kind);
     if (const auto known = known_.find(key); known != known_.end()) return known->second;
-    if (!scratch_) prepare();
     tell_progress("reading " + files.front());
-    fetch(files);
+    const model::Lsn next{postgres::start_of_wal_file(files.front(), segment_size_).value + segment_size_};
     std::vector<Mark> marks;
+    each_line(files, manager_of(kind), [&](std::string_view line) {
+      if (const auto mark = parse_mark(line, kind); mark && mark->lsn < next) marks.push_back(*mark);
+    });
+    if (kind != Mark::Kind::kAny) known_[key] = marks;
+    return marks;
+  }
+
+  void each_line(const Words& files, const std::string& manager, const std::function<void(std::string_view)>& take) {
+    if (!scratch_) prepare();
+    fetch(files);
     // The second file only completes the last record. If it is damaged, the first is read alone.
-    std::string failure = failure_of([&] { marks = dump(files, kind); });
-    if (!failure.empty() && files.size() > 1) failure = failure_of([&] { marks = dump({files.front()}, kind); });
+    std::string failure = failure_of([&] { dump(files, manager); });
+    if (!failure.empty() && files.size() > 1) failure = failure_of([&] { dump({files.front()}, manager); });
     const bool is_inside_one_record = mentions(failure, "could not find a valid record after");
     if (!failure.empty() && !is_inside_one_record)
       throw Failure(fmt::format("the archive's {} is damaged: {}", files.front(), failure));
-    if (kind != Mark::Kind::kAny) known_[key] = marks;
-    return marks;
+    if (is_inside_one_record) return;
+    std::ifstream records(place() / "records");
+    for (std::string line; std::getline(records, line);) take(line);
+  }
+
+  std::string record(model::Lsn start) const {
+    return postgres::wal_record_at(start, segment_size_, [&](model::Lsn from, std::size_t size) {
+      std::ifstream file(copy_of(postgres::wal_file_name({1}, from, segment_size_)), std::ios::binary);
+      std::string bytes(size, '\0');
+      file.seekg(static_cast<std::streamoff>(from.value % segment_size_)).read(bytes.data(), std::ssize(bytes));
+      return bytes.substr(0, static_cast<std::size_t>(file.gcount()));
+    });
   }
 
  private:
@@ -109,9 +144,10 @@ class ArchivedWal {
     fetched_ = files;
   }
 
-  Words waldump_of(const Words& files) const {
+  // It reads `most_of_second` bytes of a second file.
+  Words waldump_of(const Words& files, std::uint64_t most_of_second = UINT64_MAX) const {
     const model::Lsn start = postgres::start_of_wal_file(files.front(), segment_size_),
-                     end{start.value + files.size() * segment_size_};
+                     end{start.value + segment_size_ + std::min((files.size() - 1) * segment_size_, most_of_second)};
     return {node_.bin_dir() / "pg_waldump", "--path=" + place().string(), "--timeline=1",
             "--start=" + model::format_lsn(start), "--end=" + model::format_lsn(end)};
   }
@@ -128,13 +164,11 @@ class ArchivedWal {
            last->lsn >= postgres::start_of_wal_file(files.back(), segment_size_);
   }
 
-  std::vector<Mark> dump(const Words& files, Mark::Kind kind) const {
-    const model::Lsn next{postgres::start_of_wal_file(files.front(), segment_size_).value + segment_size_};
-    Words command = waldump_of(files);
-    if (kind != Mark::Kind::kAny)
-      command.insert(command.end(), {"-r", kind == Mark::Kind::kCommit         ? "Transaction"
-                                           : kind == Mark::Kind::kRestorePoint ? "XLOG"
-                                                                               : "Tablespace"});
+  void dump(const Words& files, const std::string& manager) const {
+    // The records of these have a few pages at most, and to print the whole second file would double the work.
+    const bool has_short_records = manager == "Heap" || manager == "Storage" || manager == "Standby";
+    Words command = has_short_records ? waldump_of(files, 256U << 10U) : waldump_of(files);
+    if (!manager.empty()) command.insert(command.end(), {"-r", manager});
     const std::string failure = failure_of([&] {
       run_into(place() / "records", command, {.environment = {"TZ=UTC"}, .limit = std::chrono::minutes(30)});
     });
@@ -143,12 +177,6 @@ class ArchivedWal {
     const bool is_unfinished = last_of_former_timelines_.contains(files.back()) && tells_of_the_end(failure);
     if (!failure.empty() && !is_unfinished && !(tells_of_the_end(failure) && ends_with_shutdown(files)))
       throw Failure(failure);
-    std::vector<Mark> marks;
-    std::ifstream records(place() / "records");
-    for (std::string line; std::getline(records, line);) {
-      if (const auto mark = parse_mark(line, kind); mark && mark->lsn < next) marks.push_back(*mark);
-    }
-    return marks;
   }
 
   const Node& node_;
@@ -167,6 +195,11 @@ WalReader reader_of_archive(const Node& node, BackupTool& tool, const Contents& 
   return [wal = std::make_shared<ArchivedWal>(node, tool, contents)](const Words& files, Mark::Kind kind) {
     return wal->read(files, kind);
   };
+}
+
+WalDump dump_of_archive(const Node& node, BackupTool& tool, const Contents& contents) {
+  const auto wal = std::make_shared<ArchivedWal>(node, tool, contents);
+  return {std::bind_front(&ArchivedWal::each_line, wal), std::bind_front(&ArchivedWal::record, wal)};
 }
 
 // "COMMIT 2030-05-29 12:32:00.123456 UTC; rels: ...", "COMMIT_PREPARED 731: 2030-...", "RESTORE_POINT name",

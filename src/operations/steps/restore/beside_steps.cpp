@@ -1,7 +1,7 @@
 // Recoveries beside the cluster: for the operator, and on trial.
 #include "model/shell_word.hpp"
 #include "operations/steps/places.hpp"
-#include "operations/steps/restore/recovery.hpp"
+#include "operations/steps/restore/beside.hpp"
 #include "operations/steps/steps.hpp"
 #include "system/file.hpp"
 
@@ -33,6 +33,7 @@ std::vector<fs::path> made_elsewhere(const Node& node, const fs::path& home) {
 
 // Stops the server in `home` and removes its files. What somebody else has put there stays.
 void remove_copy(const Node& node, const fs::path& home) {
+  remove_ours(home / kNoteOfWholeCopy);
   stop_server(node.bin_dir(), home / "data", "immediate");
   for (const fs::path& directory : made_elsewhere(node, home)) remove_ours(directory);
   for (const char* ours : {"data", "tablespaces", "log", "pg_hba.conf", "postgresql.conf", ".s.PGSQL.5432",
@@ -63,40 +64,11 @@ void require_fit_for_socket(const fs::path& home) {
 
 Reached restore_beside(const Node& node, const Aim& aim) {
   const fs::path home = real_path(aim.directory);
-  require_fit_for_socket(home);
-  if (fs::exists(home) && !fs::is_empty(home)) throw Failure(home.string() + " is not empty: name a new directory");
-  if ((home / "").string().starts_with((node.data() / "").string()))
-    throw Failure(home.string() + " is inside the data directory");
   Recovery recovery(node, aim);
-  recovery.require_free_tablespaces(true);
-  if (const auto made = system::make_private_directory(home); !made)
-    throw Failure(made.error().message() + ": PostgreSQL's user must be able to write there");
-  require_room(home, recovery.plan().backup.bytes);
-  recovery.room_for_others = 128U << 20U;
-  PrivateServer server{node.bin_dir(), home / "data", home, node.settings.postgresql.superuser.username};
-  Reached reached;
-  const std::string failure = failure_of([&] {
-    mark_as_ours(home, recovery.plan());
-    recovery.fetch(server.data, home / "tablespaces");
-    reached = recover_beside(recovery, server);
-  });
-  if (!failure.empty()) {
-    remove_copy(node, home);
-    throw Failure(failure);
-  }
+  Reached reached = where_it_stands(recover_into(node, recovery, home), recovery.plan());
   const std::vector<fs::path> elsewhere = made_elsewhere(node, home);
   reached.elsewhere = joined(Words(elsewhere.begin(), elsewhere.end()), ", ");
   return reached;
-}
-
-KeptData remove_beside(const Node& node, const Aim& aim) {
-  const fs::path home = real_path(aim.directory);
-  if (!fs::exists(home / kNoteOfBeside) || real_path(home / "data") == node.data())
-    throw Failure(home.string() + " is not marked as a directory of `restore --beside`, and stays");
-  remove_copy(node, home);
-  std::error_code stays;
-  fs::remove(home, stays);
-  return {stays ? fmt::format("{} ({})", home.string(), stays.message()) : ""};
 }
 
 // Files are also missing while the repository is not mounted, or when the backup expires. So a backup is blamed only if
@@ -133,8 +105,7 @@ Reached verify(const Node& node, const Aim& aim) {
   recovery.require_free_tablespaces(true);
   bool is_damaged = false;
   const std::string failure = failure_of([&] {
-    // Nobody watches it, and the member's own server writes to the same disk.
-    recovery.room_for_others = std::min<std::uint64_t>(fs::space(scratch.parent_path()).capacity / 10, 8ULL << 30U);
+    recovery.room_for_others = room_for_member(scratch.parent_path());
     require_room(scratch.parent_path(), recovery.plan().backup.bytes + recovery.room_for_others);
     mark_as_ours(scratch, recovery.plan());
     try {
@@ -158,6 +129,45 @@ Reached verify(const Node& node, const Aim& aim) {
 }
 
 }  // namespace
+
+PrivateServer recover_into(const Node& node, Recovery& recovery, const fs::path& home) {
+  require_fit_for_socket(home);
+  if (fs::exists(home) && !fs::is_empty(home)) throw Failure(home.string() + " is not empty: name a new directory");
+  if ((home / "").string().starts_with((node.data() / "").string()))
+    throw Failure(home.string() + " is inside the data directory");
+  recovery.require_free_tablespaces(true);
+  if (const auto made = system::make_private_directory(home); !made)
+    throw Failure(made.error().message() + ": PostgreSQL's user must be able to write there");
+  require_room(home, recovery.plan().backup.bytes + recovery.room_for_others);
+  recovery.room_for_others = std::max<std::uint64_t>(recovery.room_for_others, 128U << 20U);
+  PrivateServer server{node.bin_dir(), home / "data", home, node.settings.postgresql.superuser.username};
+  const std::string failure = failure_of([&] {
+    mark_as_ours(home, recovery.plan());
+    recovery.fetch(server.data, home / "tablespaces");
+    recover_beside(recovery, server);
+  });
+  if (failure.empty()) return server;
+  remove_copy(node, home);
+  throw Failure(failure);
+}
+
+bool is_beside_directory(const fs::path& home) {
+  return fs::exists(home / kNoteOfBeside);
+}
+
+KeptData remove_beside(const Node& node, const Aim& aim) {
+  const fs::path home = real_path(aim.directory);
+  if (!is_beside_directory(home) || real_path(home / "data") == node.data())
+    throw Failure(home.string() + " is not marked as a directory of `restore --beside`, and stays");
+  remove_copy(node, home);
+  std::error_code stays;
+  fs::remove(home, stays);
+  return {stays ? fmt::format("{} ({})", home.string(), stays.message()) : ""};
+}
+
+std::uint64_t room_for_member(const fs::path& place) {
+  return std::min<std::uint64_t>(fs::space(place).capacity / 10, 8ULL << 30U);
+}
 
 std::vector<StepWork> beside_steps() {
   return {{step::kVerifyBackup, verify}, {step::kRestoreBeside, restore_beside}, {step::kRemoveBeside, remove_beside}};

@@ -78,12 +78,7 @@ void drop_what_is_of_hosts(json::object& shared, Inheritance& result) {
 }
 
 void keep_quiet_libraries(json::object& parameters, Inheritance& result) {
-  const std::string named = text_at(parameters, kLibraries);
-  Words kept, others;
-  for (const std::string_view word : postgres::split(named, ',')) {
-    const std::string library = fs::path(postgres::trim(word)).filename();
-    if (!library.empty()) (is_for_drills(library) ? kept : others).push_back(library);
-  }
+  const auto [kept, others] = libraries_in(text_at(parameters, kLibraries));
   if (others.empty()) return;
   parameters[kLibraries] = joined(kept, ",");
   result.warnings.push_back(
@@ -147,6 +142,15 @@ Words left_to_do_for(const SavedConfiguration& former) {
 }
 
 }  // namespace
+
+Libraries libraries_in(const std::string& named) {
+  Libraries libraries;
+  for (const std::string_view word : postgres::split(named, ',')) {
+    const std::string library = fs::path(postgres::trim(word)).filename();
+    if (!library.empty()) (is_for_drills(library) ? libraries.quiet : libraries.others).push_back(library);
+  }
+  return libraries;
+}
 
 SavedConfiguration configuration_in_backup(const fs::path& data) {
   SavedConfiguration former{

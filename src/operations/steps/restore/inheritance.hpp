@@ -9,6 +9,12 @@ namespace matriarch::operations {
 // What the backup in `data` has itself, which is as old as that. REQUIRES: its configuration files were set aside.
 SavedConfiguration configuration_in_backup(const fs::path& data);
 
+// A value of shared_preload_libraries, by whether a drill may load each.
+struct Libraries {
+  Words quiet, others;
+};
+Libraries libraries_in(const std::string& named);
+
 struct Inheritance {
   json::object patch;  // of the shared configuration that `create` would give it
   Words warnings, left_to_do;

@@ -114,16 +114,6 @@ UNION ALL SELECT format($$CREATE EXTENSION IF NOT EXISTS plpgsql; UPDATE pg_proc
   $$BEGIN RAISE EXCEPTION 'a drill reaches no other server'; END$$, oid) FROM pg_proc
 WHERE probin IS NOT NULL AND prosrc IN ('dblink_connect', 'dblink_record', 'dblink_exec', 'http_request'))";
 
-void cut_foreign_servers_off(const PrivateServer& server) {
-  for (const std::string& database : databases_of(server)) {
-    const Words statements = ask_column(server.login(database), kCutConnectionsOff);
-    if (statements.empty()) continue;
-    without_triggers(server, database, [&](Session& session) {
-      for (const std::string& statement : statements) session.ask(statement);
-    });
-  }
-}
-
 // Job by job, because older versions of pg_cron have no setting that stops them all.
 void deactivate_cron_jobs(const PrivateServer& server) {
   for (const std::string& database : databases_of(server)) {
@@ -133,6 +123,16 @@ void deactivate_cron_jobs(const PrivateServer& server) {
 }
 
 }  // namespace
+
+void cut_foreign_servers_off(const PrivateServer& server) {
+  for (const std::string& database : databases_of(server)) {
+    const Words statements = ask_column(server.login(database), kCutConnectionsOff);
+    if (statements.empty()) continue;
+    without_triggers(server, database, [&](Session& session) {
+      for (const std::string& statement : statements) session.ask(statement);
+    });
+  }
+}
 
 void require_locales(const PrivateServer& server) {
   for (const std::string& database : databases_of(server)) {

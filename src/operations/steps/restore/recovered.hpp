@@ -16,6 +16,9 @@ struct UseOfData {
 // REQUIRES: the server is promoted, and runs no apply worker. Returns warnings for the operator.
 Words make_ours(const Node& node, const PrivateServer& server, const UseOfData& use);
 
+// Foreign tables and dblink reach no other server any more.
+void cut_foreign_servers_off(const PrivateServer& server);
+
 // Throws if this host lacks the locale of a database.
 void require_locales(const PrivateServer& server);
 // Reading every row also checks the pages' checksums. Throws DamagedBackup for a bad page or file. Only for a copy

@@ -11,6 +11,7 @@
 #include "operations/steps/backup/archived_wal.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/restore/backup_configuration.hpp"
+#include "operations/steps/restore/inheritance.hpp"
 #include "postgres/files/data_directory.hpp"
 #include "postgres/files/site_files.hpp"
 #include "postgres/files/stand_ins.hpp"
@@ -263,6 +264,7 @@ Texts Recovery::settings_for(const PrivateServer& server, bool keeps_wal) {
   const std::string altered =
       postgres::written_parameter(postgres::read_config(node_.config_paths().auto_conf()), name);
   settings[name] = altered.empty() && own.contains(name) ? own.at(name) : altered;
+  if (is_like_drill) settings[name] = joined(libraries_in(settings[name]).quiet, ",");
   return settings;
 }
 
@@ -359,6 +361,7 @@ void Recovery::promote(PrivateServer& server) {
 Words Recovery::finish(PrivateServer& server, const UseOfData& use) {
   promote(server);
   Words warnings = make_ours(node_, server, use);
+  if (is_like_drill) cut_foreign_servers_off(server);
   // By this commit a later recovery knows when the timeline began. Standbys need its first file from the archive.
   ask(server.login(), "SELECT txid_current()");
   ask(server.login(), "SELECT pg_switch_wal()");

@@ -36,6 +36,7 @@ class Recovery {
   Words finish(PrivateServer& server, const UseOfData& use);
 
   std::uint64_t room_for_others = 0;  // the replay is given up when its disk has fewer bytes free
+  bool is_like_drill = false;  // it loads no library that may reach another server, and its foreign tables are cut off
 
  private:
   void promote(PrivateServer& server);

@@ -1,0 +1,186 @@
+#include "operations/steps/table/original.hpp"
+
+#include <ranges>
+#include <set>
+
+#include "operations/steps/table/naming.hpp"
+#include "postgres/formats/text.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::operations::one_table {
+namespace {
+
+// An invalid index is no part, as for pg_dump.
+constexpr std::string_view kParts = R"(
+WITH tables AS ({})
+SELECT c.oid, relkind, relname, quote_ident(nspname), c.oid::regclass, 'matriarch_restore_' || n.oid, quote_ident(relname),
+  CASE relkind WHEN 'r' THEN pg_total_relation_size(c.oid) ELSE 0 END, relpersistence = 'u', reltablespace <> 0
+FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+WHERE c.oid IN (TABLE tables)
+  OR c.oid IN (SELECT indexrelid FROM pg_index WHERE indrelid IN (TABLE tables) AND (indisvalid AND indisready OR relkind = 'I'))
+  OR relkind = 'S' AND c.oid IN (SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND refclassid = classid
+    AND deptype IN ('a', 'i') AND refobjid IN (TABLE tables)))";
+
+// Each with its catalog and OID. A partition's copy of its parent's has no statement.
+constexpr std::string_view kTies = R"(
+SELECT tableoid, oid, CASE conparentid WHEN 0 THEN
+    format('ALTER TABLE %s ADD CONSTRAINT %I %s;', conrelid::regclass, conname, pg_get_constraintdef(oid)) END
+  FROM pg_constraint WHERE contype = 'f' AND (conrelid = ANY ({0}) OR confrelid = ANY ({0}))
+UNION ALL SELECT tableoid, oid, CASE WHEN tgparentid = 0 AND NOT tgisinternal AND tgenabled <> 'D' THEN pg_get_triggerdef(oid) || ';' END
+  FROM pg_trigger WHERE tgrelid = ANY ({0})
+UNION ALL SELECT tableoid, oid, pg_get_ruledef(oid) FROM pg_rewrite WHERE ev_class = ANY ({0})
+UNION ALL SELECT tableoid, oid, pg_get_statisticsobjdef(oid) || ';' FROM pg_statistic_ext WHERE stxrelid = ANY ({0}))";
+
+constexpr std::string_view kFormerUsers = R"(
+SELECT 'the view ' || ev_class::regclass FROM pg_depend JOIN pg_rewrite r ON r.oid = objid
+  WHERE classid = r.tableoid AND refclassid = 'pg_class'::regclass AND refobjid = ANY ({0}) AND rulename = '_RETURN'
+UNION SELECT 'the publication ' || quote_ident(pubname) FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE prrelid = ANY ({0})
+UNION SELECT 'the foreign partition ' || inhrelid::regclass FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid
+  WHERE inhparent = ANY ({0}) AND relkind = 'f' ORDER BY 1)";
+
+constexpr std::string_view kLeavesTree = "(inhrelid = ANY ({0})) <> (inhparent = ANY ({0}))";
+
+// A partition that comes back alone must not be attached to the living parent.
+constexpr std::string_view kDetach = R"(
+WITH cut AS (DELETE FROM pg_inherits WHERE {} RETURNING inhrelid),
+  attributes AS (UPDATE pg_attribute SET attislocal = true, attinhcount = 0,
+      attidentity = CASE WHEN relispartition THEN '' ELSE attidentity END
+    FROM pg_class c WHERE c.oid = attrelid AND attrelid IN (TABLE cut)),
+  constraints AS (UPDATE pg_constraint SET conislocal = true, coninhcount = 0, conparentid = 0 WHERE conrelid IN (TABLE cut))
+UPDATE pg_class SET relispartition = false, relpartbound = NULL WHERE oid IN (TABLE cut))";
+
+Part::Kind kind_of_relation(const std::string& relkind) {
+  if (relkind == "r") return Part::Kind::kTable;
+  if (relkind == "p") return Part::Kind::kPartitioned;
+  return relkind == "S" ? Part::Kind::kSequence : Part::Kind::kIndex;
+}
+
+Original read_parts(Session& copy, Oid table) {
+  Original original{table, {}, {}};
+  Words unlogged;
+  bool has_tablespace = false, has_logged_rows = false;
+  for (const Words& row : copy.ask(fmt::format(kParts, tree_of(table)))) {
+    const Part& part = original.parts[oid_in(row[0])] = {
+        kind_of_relation(row[1]), row[2], row[3], row[4], row[5] + "." + row[6], std::stoull(row[7])};
+    original.schemas[row[5]] = part.schema;
+    if (part.kind == Part::Kind::kTable && row[8] == "t") unlogged.push_back(part.there);
+    has_logged_rows = has_logged_rows || (part.kind == Part::Kind::kTable && row[8] != "t");
+    has_tablespace = has_tablespace || row[9] == "t";
+  }
+  if (!original.parts.contains(table)) throw Failure("the restored copy has no such table");
+  if (!unlogged.empty() && !has_logged_rows)
+    throw Failure("it was unlogged, and no backup has the rows of such a table");
+  if (!unlogged.empty())
+    original.warnings.push_back("these partitions are empty, for they were unlogged: " + joined(unlogged, ", "));
+  if (has_tablespace)
+    original.warnings.emplace_back("it lies in the database's default tablespace, and not where it was");
+  for (const Words& row : copy.ask(fmt::format(R"(
+SELECT attrelid, quote_ident(attname), format_type(atttypid, atttypmod) FROM pg_attribute
+WHERE attrelid IN ({}) AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum)",
+                                               tree_of(table)))) {
+    original.parts.at(oid_in(row[0])).columns.push_back(row[1]);
+    original.parts.at(oid_in(row[0])).types.push_back(row[2]);
+  }
+  return original;
+}
+
+// Returns them as pg_restore's list has them: "CATALOG OID". Their comments go, for that list does not tell whose each
+// is.
+std::set<std::string> note_ties(Session& copy, const std::string& parts, Original& original) {
+  const std::string query = fmt::format(kTies, parts);
+  std::set<std::string> ties;
+  for (const Words& row : copy.ask(query)) {
+    ties.insert(row[0] + " " + row[1]);
+    if (!row[2].empty()) original.left_out.push_back(row[2]);
+  }
+  copy.ask(fmt::format("DELETE FROM pg_description WHERE (classoid, objoid) IN (SELECT tableoid, oid FROM ({}) ties)",
+                       query));
+  original.former_users = copy.ask_column(fmt::format(kFormerUsers, parts));
+  return ties;
+}
+
+// "3312; 2620 16400 TRIGGER public orders audit shop"
+std::string without_entries(const std::string& list, const std::set<std::string>& ties) {
+  std::string kept;
+  for (const std::string_view line : postgres::lines_of(list)) {
+    const auto words = postgres::split(line, ' ');
+    if (words.size() < 3 || !ties.contains(fmt::format("{} {}", words[1], words[2]))) kept.append(line) += '\n';
+  }
+  return kept;
+}
+
+// Newer releases enclose the script in two commands for psql. Their key is random, so no text of the dump has it.
+std::string without_psql_commands(std::string script) {
+  constexpr std::string_view kBegin = "\n\\restrict ";
+  const std::size_t begin = script.find(kBegin);
+  if (begin == std::string::npos || begin > script.find("\nSET")) return script;
+  const std::size_t key = begin + kBegin.size(), end = script.find('\n', key);
+  const std::string last = "\n\\unrestrict " + script.substr(key, end - key);
+  if (const std::size_t at = script.rfind(last); at != std::string::npos) script.erase(at, last.size());
+  return script.erase(begin, end - begin);
+}
+
+void dump_staged(const PrivateServer& server, const std::string& database, const std::set<std::string>& ties,
+                 Original& original) {
+  const Scratch scratch;
+  const fs::path dump = scratch.path() / "dump", list = scratch.path() / "list";
+  // As a variable, a database's name is not taken for a connection string.
+  run({server.bin_dir / "pg_dump", "--host=" + server.home.string(), "--port=5432", "--username=" + server.user,
+       "--no-password", "--format=custom", "--schema-only", "--no-publications", "--no-subscriptions",
+       "--table=matriarch_restore_*.*", "--file=" + dump.string()},
+      {.environment = {"PGDATABASE=" + database, "PGOPTIONS=" + server.login().at("options"), "PGSERVICE", "PGHOSTADDR",
+                       "PGCLIENTENCODING"}});
+  const auto print = [&](const Words& options) {
+    Words command{server.bin_dir / "pg_restore", "--file=" + (scratch.path() / "printed").string()};
+    command.append_range(options);
+    command.push_back(dump);
+    run(std::move(command));
+    return must(system::read_file(scratch.path() / "printed", 256U << 20U));
+  };
+  must(system::write_atomically(list, without_entries(print({"--list"}), ties)));
+  const auto section = [&](const std::string& name) {
+    return without_psql_commands(print(
+        {"--section=" + name, "--use-list=" + list.string(), "--no-owner", "--no-privileges", "--no-tablespaces"}));
+  };
+  original.before_rows = section("pre-data");
+  original.after_rows = section("post-data");
+}
+
+}  // namespace
+
+// A staging schema's name has the OID of the schema that its relations came from.
+void put_tables_back(Session& copy) {
+  copy.ask(R"(UPDATE pg_class SET relnamespace = substring(nspname FROM '\d+')::oid FROM pg_namespace n
+WHERE n.oid = relnamespace AND nspname ~ '^matriarch_restore_\d+$')");
+}
+
+Original read_original(const PrivateServer& server, const std::string& database, Oid table,
+                       const std::function<void()>& before_lasting_change) {
+  Session copy(server.login(database));
+  copy.ask("UPDATE pg_event_trigger SET evtenabled = 'D'");
+  // Nobody else would ever release their locks.
+  for (const std::string& name :
+       copy.ask_column("SELECT gid FROM pg_prepared_xacts WHERE database = current_database()"))
+    copy.ask("ROLLBACK PREPARED " + sql_literal(name));
+  put_tables_back(copy);
+  Original original = read_parts(copy, table);
+  const std::string parts = oid_array(original.parts | std::views::keys), leaves_tree = fmt::format(kLeavesTree, parts);
+  const std::set<std::string> ties = note_ties(copy, parts, original);
+  if (!copy.ask("SELECT FROM pg_inherits WHERE " + leaves_tree).empty()) {
+    for (const std::string& parent : copy.ask_column(fmt::format(
+             "SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid IN ({}) AND {}", tree_of(table), leaves_tree)))
+      original.warnings.push_back(fmt::format("it was a part of {}, and is a table of its own now", parent));
+    before_lasting_change();
+    copy.ask(fmt::format(kDetach, leaves_tree));
+  }
+  for (const std::string& staging : original.schemas | std::views::keys)
+    copy.ask("CREATE SCHEMA IF NOT EXISTS " + staging);
+  copy.ask(fmt::format(
+      "UPDATE pg_class SET relnamespace = ('matriarch_restore_' || relnamespace)::regnamespace WHERE oid = ANY ({})",
+      parts));
+  dump_staged(server, database, ties, original);
+  put_tables_back(copy);
+  return original;
+}
+
+}  // namespace matriarch::operations::one_table

@@ -1,0 +1,47 @@
+// A table as the restored copy has it, and the statements that make it again.
+//
+// Nothing of the table's owner may run here, for our session is a superuser's. Even to plan a SELECT evaluates parts of
+// index expressions. So the table is only known by the catalogs, changed in them, and read by COPY.
+#pragma once
+
+#include "operations/steps/server/private_server.hpp"
+
+namespace matriarch::operations::one_table {
+
+using Oid = std::uint32_t;
+
+// The table itself, or a partition, index or sequence of it.
+struct Part {
+  enum class Kind { kTable, kPartitioned, kIndex, kSequence };
+  Kind kind = Kind::kTable;
+  std::string name;                   // as the catalog has it
+  std::string schema, there, staged;  // as SQL writes them: its schema, its name in the copy and in the statements
+  std::uint64_t bytes = 0;
+  Words columns = {}, types = {};  // without generated ones
+
+  bool is_table() const { return kind == Kind::kTable || kind == Kind::kPartitioned; }
+};
+
+// The statements make each part under its own name, but in a staging schema: one for each schema of the original.
+struct Original {
+  Oid root = 0;
+  std::map<Oid, Part> parts;
+  Texts schemas;  // by their staging schemas
+  std::string before_rows = {}, after_rows = {};
+  // What would tie it to living tables is in neither: the statements for that, and the names of the rest.
+  Words left_out = {}, former_users = {};
+  Words warnings = {};
+};
+
+// Undoes what an interrupted read_original() has left in that database of the copy.
+void put_tables_back(Session& copy);
+// `before_lasting_change` is called if the copy will not serve for another attempt. Throws Failure.
+Original read_original(const PrivateServer& server, const std::string& database, Oid table,
+                       const std::function<void()>& before_lasting_change);
+
+template <typename Oids>
+std::string oid_array(const Oids& oids) {
+  return fmt::format("'{{{}}}'::oid[]", fmt::join(oids, ","));
+}
+
+}  // namespace matriarch::operations::one_table

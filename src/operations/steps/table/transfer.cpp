@@ -1,0 +1,296 @@
+#include "operations/steps/table/transfer.hpp"
+
+#include <ranges>
+#include <span>
+
+#include "checks/words.hpp"
+#include "operations/steps/places.hpp"
+#include "operations/steps/table/naming.hpp"
+#include "operations/steps/table/rights.hpp"
+#include "operations/steps/table/sandbox.hpp"
+
+namespace matriarch::operations::one_table {
+namespace {
+
+// The first of NAME, NAME_restored, NAME_restored_2 and so on that nothing else in those schemas has.
+constexpr std::string_view kFreeName = R"(
+SELECT candidate FROM generate_series({first}, 9999) number,
+  LATERAL (SELECT CASE number WHEN 0 THEN '' WHEN 1 THEN '_restored' ELSE '_restored_' || number END) s (suffix),
+  LATERAL (SELECT left({name}, kept) || suffix FROM generate_series(63, 1, -1) kept
+    WHERE octet_length(left({name}, kept) || suffix) < 64 LIMIT 1) c (candidate)
+WHERE NOT EXISTS (SELECT FROM pg_class WHERE relname = candidate::name AND oid <> {own}
+    AND relnamespace IN (to_regnamespace({schema}), (SELECT relnamespace FROM pg_class WHERE oid = {own})))
+  AND NOT EXISTS (SELECT FROM pg_type WHERE typname = candidate::name AND typnamespace = to_regnamespace({schema}))
+LIMIT 1)";
+
+constexpr std::string_view kRowSecurity =
+    "SELECT relrowsecurity, relforcerowsecurity, (SELECT count(*) FROM pg_policy WHERE polrelid = c.oid) "
+    "FROM pg_class c WHERE oid = {}";
+
+// The sum does not depend on the order of the rows, and counts each as often as it is there.
+struct Digest {
+  std::uint64_t rows = 0, sum = 0;
+  bool operator==(const Digest&) const = default;
+};
+
+Digest digest_of(Session& session, const std::string& copy_statement) {
+  Digest digest;
+  const auto add = [&](std::string_view rows) {
+    for (std::size_t end = 0; (end = rows.find('\n')) != std::string_view::npos; rows.remove_prefix(end + 1)) {
+      digest.rows += 1;
+      digest.sum += std::hash<std::string_view>()(rows.substr(0, end));
+    }
+  };
+  session.read_copy(copy_statement, add, kLongestStep);
+  return digest;
+}
+
+std::string copy_out(const std::string& table, const Part& part) {
+  return fmt::format("COPY {} {} TO STDOUT", table, part.columns.empty() ? "" : "(" + joined(part.columns, ", ") + ")");
+}
+
+class Transfer {
+ public:
+  Transfer(const Node& node, const PrivateServer& server, const Original& original, const std::string& database)
+      : node_(node),
+        original_(original),
+        root_(original.parts.at(original.root)),
+        copy_(server.login(database)),
+        living_(node.login(database)),
+        result_{.database = database, .name = {}, .warnings = original.warnings} {
+    for (Session* session : {&copy_, &living_}) session->ask("SET lc_monetary = 'C'");
+    for (const Part& part : original.parts | std::views::values) bytes_ += part.bytes;
+  }
+
+  RestoredTable run(const std::string& new_name) {
+    choose_name(new_name);
+    require_room_for_table();
+    const Rights rights = rights_to_give(copy_, living_, original_);
+    result_.warnings.append_range(rights.warnings);
+    builder_ = builder_among(rights);
+    begin();
+    Sandbox sandbox(living_, builder_);
+    sandbox.run(original_.before_rows);
+    fill_unseen_by_subscribers(sandbox);
+    tell_progress("building the indexes");
+    sandbox.run(original_.after_rows);
+    sandbox.close();
+    find_parts();
+    compare();
+    move_into_place();
+    give_rights(living_, rights, made_);
+    living_.ask("COMMIT", kLongestStep);
+    if (!is_beside_) tell_what_is_left_out();
+    return result_;
+  }
+
+ private:
+  auto tables_with_rows() const {
+    return original_.parts | std::views::values |
+           std::views::filter([](const Part& part) { return part.kind == Part::Kind::kTable; });
+  }
+
+  std::string free_name(const std::string& name, const std::string& schema, bool may_keep_it, Oid own = 0) {
+    return living_.ask_one(fmt::format(kFreeName, fmt::arg("first", may_keep_it ? 0 : 1), fmt::arg("own", own),
+                                       fmt::arg("name", sql_literal(name)), fmt::arg("schema", sql_literal(schema))));
+  }
+
+  // The session converts nothing, so that no row can fail.
+  std::string in_encoding_of_database(const std::string& utf8) {
+    return living_.ask_one(fmt::format("SELECT convert_from(decode('{:02x}', 'hex'), 'UTF8')",
+                                       fmt::join(std::as_bytes(std::span(utf8)), "")));
+  }
+
+  void choose_name(const std::string& typed) {
+    std::string wanted = root_.name;
+    if (!typed.empty()) {
+      const Words parts = parts_of_name(living_, in_encoding_of_database(typed));
+      if (parts.size() != 1) throw Failure("--as takes no schema: the table comes back into its own");
+      wanted = parts.front();
+    }
+    name_ = free_name(wanted, root_.schema, true);
+    if (!typed.empty() && name_ != wanted)
+      throw Failure(fmt::format("{} has a {} already, and nothing is overwritten", root_.schema, typed));
+    is_beside_ = name_ != root_.name;
+  }
+
+  // The rows are there twice for a while, and once more in the WAL, which may have the same disk.
+  void require_room_for_table() {
+    place_ = real_path((node_.data() / living_.ask_one("SELECT pg_relation_filepath('pg_class')")).parent_path());
+    require_room(place_, 3 * bytes_);
+    require_room(real_path(node_.data() / "pg_wal"), bytes_);
+  }
+
+  // A superuser builds it only if no other role owns a part of it.
+  std::string builder_among(const Rights& rights) {
+    const Words superusers = living_.ask_column("SELECT oid::regrole FROM pg_roles WHERE rolsuper");
+    Words owners{rights.owners.at(original_.root)};
+    owners.append_range(rights.owners | std::views::values);
+    const Words ordinary = without(owners, superusers);
+    return ordinary.empty() ? owners.front() : ordinary.front();
+  }
+
+  // As a replica's session, it fires none of the site's ordinary event triggers.
+  void begin() {
+    if (living_.connection().server_version() >= 140000) living_.ask("SET client_connection_check_interval = '1s'");
+    living_.ask("BEGIN; SET LOCAL session_replication_role = replica; SET LOCAL search_path = pg_catalog, pg_temp");
+    for (const auto& [staging, schema] : original_.schemas) {
+      living_.ask(fmt::format("CREATE SCHEMA {0}; GRANT ALL ON SCHEMA {0} TO {1}", staging, builder_));
+      if (!living_.ask_one(fmt::format("SELECT to_regnamespace({})", sql_literal(schema))).empty()) continue;
+      make_schema_again(copy_, living_, schema);
+      result_.warnings.push_back(fmt::format("the schema {} was gone too, and is made again", schema));
+    }
+  }
+
+  // Those that take in a new table by themselves.
+  Words wide_publications() {
+    std::string condition = "puballtables";
+    if (living_.connection().server_version() >= 150000) {
+      for (const std::string& schema : original_.schemas | std::views::values)
+        condition +=
+            fmt::format(" OR oid IN (SELECT pnpubid FROM pg_publication_namespace WHERE pnnspid = {}::regnamespace)",
+                        sql_literal(schema));
+    }
+    return living_.ask_column("SELECT quote_ident(pubname) FROM pg_publication WHERE " + condition);
+  }
+
+  // A subscriber stops at rows of a table that it lacks, or that it has already. The rows of an unlogged table are not
+  // decoded, and neither is the rewrite that makes it logged.
+  void fill_unseen_by_subscribers(Sandbox& sandbox) {
+    const Words publications = wide_publications();
+    const bool is_decoded =
+        !publications.empty() ||
+        !living_.ask("SELECT FROM pg_replication_slots WHERE database = current_database() AND plugin <> 'pgoutput'")
+             .empty();
+    const bool stays_unlogged = is_beside_ && !publications.empty();
+    make_landing();
+    for (const Part& part : tables_with_rows()) {
+      if (is_decoded) sandbox.run(fmt::format("ALTER TABLE {} SET UNLOGGED", part.staged));
+      fill(sandbox, part);
+      if (is_decoded && !stays_unlogged) sandbox.run(fmt::format("ALTER TABLE {} SET LOGGED", part.staged));
+    }
+    living_.ask("DROP TABLE pg_temp.landing");
+    if (stays_unlogged)
+      result_.warnings.push_back(fmt::format(
+          "it is unlogged, or the publication {} would take it in. A crash or a change of the primary empties it",
+          joined(publications, ", ")));
+  }
+
+  // COPY cannot run in the sandbox, and would check the owner's constraints. So the rows first land as text.
+  void make_landing() {
+    Words columns;
+    for (const Part& part : tables_with_rows()) {
+      while (columns.size() < part.columns.size()) columns.push_back(fmt::format("c{} text", columns.size()));
+    }
+    living_.ask(fmt::format("CREATE TEMPORARY TABLE landing ({}); GRANT SELECT ON pg_temp.landing TO {}",
+                            joined(columns, ", "), builder_));
+  }
+
+  void fill(Sandbox& sandbox, const Part& part) {
+    if (part.columns.empty()) return;
+    Words landed, values;
+    for (const std::string& type : part.types) {
+      landed.push_back(fmt::format("c{}", landed.size()));
+      values.push_back(fmt::format("{}::{}", landed.back(), type));
+    }
+    constexpr std::uint64_t kBetweenLooks = 16U << 20U;
+    std::uint64_t passed = 0;
+    const auto watch = [&](std::size_t bytes) {
+      if (passed / kBetweenLooks != (passed + bytes) / kBetweenLooks || passed == 0) {
+        require_room(place_, passed);
+        tell_progress(fmt::format("copying {}: {} so far", part.there, checks::bytes_text(passed)));
+      }
+      passed += bytes;
+    };
+    copy_.pipe_to(living_, copy_out(part.there, part),
+                  fmt::format("COPY pg_temp.landing ({}) FROM STDIN", joined(landed, ", ")), watch, kLongestStep);
+    // The owner's functions may count on the usual search path.
+    sandbox.run(fmt::format(R"(SET search_path = {}, public; SET xmloption = content;
+INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE SELECT {} FROM pg_temp.landing)",
+                            part.schema, part.staged, joined(part.columns, ", "), joined(values, ", ")));
+    living_.ask("TRUNCATE pg_temp.landing");
+  }
+
+  void find_parts() {
+    for (const auto& [oid, part] : original_.parts) {
+      const std::string made = living_.ask_one(fmt::format("SELECT to_regclass({})::oid", sql_literal(part.staged)));
+      if (made.empty())
+        throw Failure(fmt::format("pg_dump has left {} out: is it a part of an extension?", part.there));
+      made_[oid] = oid_in(made);
+      result_.partitions += part.is_table() && oid != original_.root ? 1 : 0;
+      result_.indexes += part.kind == Part::Kind::kIndex ? 1 : 0;
+      result_.sequences += part.kind == Part::Kind::kSequence ? 1 : 0;
+      if (part.kind != Part::Kind::kSequence) continue;
+      const Words last = copy_.ask("SELECT last_value, is_called FROM " + part.there).at(0);
+      living_.ask(fmt::format("SELECT setval({}::oid::regclass, '{}', '{}')", made, last[0], last[1]));
+    }
+  }
+
+  void compare() {
+    for (const Part& part : tables_with_rows()) {
+      tell_progress("comparing the rows of " + part.there);
+      const Digest expected = digest_of(copy_, copy_out(part.there, part)),
+                   found = digest_of(living_, copy_out(part.staged, part));
+      if (found != expected)
+        throw Failure(fmt::format("the rows of {} differ from those of the restored copy: it has {}, and {} have come",
+                                  part.there, expected.rows, found.rows));
+      result_.rows += found.rows;
+    }
+    for (const auto& [oid, part] : original_.parts) {
+      if (part.is_table() &&
+          copy_.ask(fmt::format(kRowSecurity, oid)) != living_.ask(fmt::format(kRowSecurity, made_.at(oid))))
+        throw Failure(fmt::format("the row security of {} has not come back as it was", part.there));
+    }
+    // ANALYZE runs as the table's owner by itself, and takes partitions along.
+    living_.ask("ANALYZE " + root_.staged, kLongestStep);
+  }
+
+  std::string name_today(Oid original) {
+    return living_.ask_one(fmt::format("SELECT {}::oid::regclass", made_.at(original)));
+  }
+
+  void rename(Oid original, const std::string& name) {
+    if (name == original_.parts.at(original).name) return;
+    living_.ask(living_.ask_one(fmt::format("SELECT format('ALTER TABLE %s RENAME TO %I', {}::oid::regclass, {})",
+                                            made_.at(original), sql_literal(name))));
+  }
+
+  // DROP SCHEMA fails if the owner's functions have made anything else there.
+  void move_into_place() {
+    rename(original_.root, name_);
+    for (const auto& [oid, part] : original_.parts) {
+      if (oid != original_.root) rename(oid, free_name(part.name, part.schema, !is_beside_, made_.at(oid)));
+    }
+    for (const auto& [oid, part] : original_.parts) {
+      if (part.is_table()) living_.ask(fmt::format("ALTER TABLE {} SET SCHEMA {}", name_today(oid), part.schema));
+    }
+    living_.ask("DROP SCHEMA " + joined(original_.schemas | std::views::keys, ", "));
+    result_.name = name_today(original_.root);
+  }
+
+  void tell_what_is_left_out() {
+    result_.left_out = original_.left_out;
+    if (!original_.former_users.empty())
+      result_.warnings.push_back("these had it, and are not restored with it: " + joined(original_.former_users, ", "));
+  }
+
+  const Node& node_;
+  const Original& original_;
+  const Part& root_;
+  Session copy_, living_;
+  RestoredTable result_;
+  std::uint64_t bytes_ = 0;
+  fs::path place_;  // of the database's files
+  std::string name_, builder_;
+  bool is_beside_ = false;   // it has another name than the original
+  std::map<Oid, Oid> made_;  // by the original's OIDs
+};
+
+}  // namespace
+
+RestoredTable transfer(const Node& node, const PrivateServer& server, const Original& original,
+                       const TableOrder& order) {
+  return Transfer(node, server, original, order.database).run(order.new_name);
+}
+
+}  // namespace matriarch::operations::one_table
