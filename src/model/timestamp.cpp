@@ -70,7 +70,15 @@ std::optional<WallTime> parse_timestamp(std::string_view text) {
   return written->at;
 }
 
-std::tm in_utc(WallTime time) { return fmt::gmtime(std::time_t{std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count()}); }
+// Not gmtime, which takes off the leap seconds of a local zone such as right/UTC.
+std::tm in_utc(WallTime time) {
+  const auto day = std::chrono::floor<std::chrono::days>(time);
+  const std::chrono::year_month_day date(day);
+  const std::chrono::hh_mm_ss clock(time - day);
+  return {.tm_sec = static_cast<int>(clock.seconds().count()), .tm_min = static_cast<int>(clock.minutes().count()), .tm_hour = static_cast<int>(clock.hours().count()),
+          .tm_mday = static_cast<int>(unsigned(date.day())), .tm_mon = static_cast<int>(unsigned(date.month())) - 1, .tm_year = int(date.year()) - 1900,
+          .tm_wday = static_cast<int>(std::chrono::weekday(day).c_encoding())};
+}
 
 std::string format_timestamp(WallTime time, minutes offset, char separator) {
   const auto micros = (time - std::chrono::floor<std::chrono::seconds>(time)).count();

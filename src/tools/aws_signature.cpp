@@ -8,6 +8,7 @@
 #include <map>
 
 #include "model/letter_case.hpp"
+#include "model/timestamp.hpp"
 
 namespace matriarch::tools {
 namespace {
@@ -35,7 +36,7 @@ std::string sha256(const std::string& text) {
 }  // namespace
 
 net::HttpRequest sign(net::HttpRequest request, const AwsCredentials& credentials, const AwsScope& scope, model::WallTime now) {
-  const std::string moment = fmt::format("{:%Y%m%dT%H%M%SZ}", fmt::gmtime(std::chrono::duration_cast<std::chrono::seconds>(now.time_since_epoch()).count()));
+  const std::string moment = fmt::format("{:%Y%m%dT%H%M%SZ}", model::in_utc(std::chrono::floor<std::chrono::seconds>(now)));
   const std::string day = moment.substr(0, 8);
   request.headers.push_back({"X-Amz-Date", moment});
   if (!credentials.session_token.empty()) request.headers.push_back({"X-Amz-Security-Token", credentials.session_token});

@@ -31,6 +31,16 @@ TEST(Timestamp, IsWrittenAsItIsRead) {
   EXPECT_EQ(parse_timestamp(format_timestamp(before_epoch)), before_epoch);
 }
 
+TEST(Timestamp, IsWrittenAlikeInAZoneWithLeapSeconds) {
+  const auto write = [] {
+    ::setenv("TZ", "right/UTC", 1);
+    ::tzset();
+    std::fputs(format_timestamp(*parse_timestamp("2027-05-13T22:03:00Z")).c_str(), stderr);
+    std::_Exit(0);
+  };
+  EXPECT_EXIT(write(), testing::ExitedWithCode(0), "2027-05-13T22:03:00");
+}
+
 TEST(WrittenTime, ReadsIso8601) {
   struct {
     const char *text, *printed;
