@@ -28,9 +28,7 @@ constexpr std::array kOddBlanks{Named{"\xC2\xA0", "a no-break space (U+00A0)", "
 
 std::optional<std::string> from_utf16(std::string_view bytes, bool is_little) {
   // What `>>` has added would decode as Chinese.
-  const auto after_last_zero = bytes.substr(bytes.rfind('\0') + 1);
-  if (bytes.size() % 2 != 0 || after_last_zero.contains(": ") || (bytes.ends_with('\n') && after_last_zero != "\n"))
-    return std::nullopt;
+  if (bytes.size() % 2 != 0 || bytes.substr(bytes.rfind('\0') + 1).contains(": ")) return std::nullopt;
   std::u16string units(bytes.size() / 2, 0);
   bytes.copy(reinterpret_cast<char*>(units.data()), bytes.size());
   if (is_little != (std::endian::native == std::endian::little))

@@ -272,6 +272,13 @@ std::unexpected<Complaint> complaint(std::string_view name, int line, std::strin
   return std::unexpected(Complaint{.wrong = std::move(text), .right = std::move(right), .where = line > 0 ? fmt::format("{}:{}", name, line) : std::string(name)});
 }
 
+// yaml-cpp misses a quote that is never closed, and takes all later lines into it, unless the text ends within a line.
+std::string ending_within_a_line(std::string text) {
+  const auto last_line = text.rfind('\n') + 1;
+  if (last_line > 0 && text.find_first_not_of(" \t", last_line) == std::string::npos) text.replace(last_line, std::string::npos, "#");
+  return text;
+}
+
 }  // namespace
 
 std::optional<std::string> why_not_text(std::string_view text) {
@@ -284,7 +291,7 @@ std::expected<YamlDocument, Complaint> parse_yaml(std::string_view bytes, std::s
   const auto text = read_saved_text(bytes);
   if (!text) return complaint(name, text.error().line, text.error().text, text.error().remedy);
   try {
-    std::istringstream stream{*text};
+    std::istringstream stream{ending_within_a_line(*text)};
     YAML::Parser parser(stream);
     Builder builder(name);
     while (parser.HandleNextDocument(builder)) {
@@ -293,6 +300,7 @@ std::expected<YamlDocument, Complaint> parse_yaml(std::string_view bytes, std::s
   } catch (const Refused& refused) {
     return complaint(name, refused.line, refused.text, likely_cause(*text, refused.line).value_or(""));
   } catch (const YAML::Exception& error) {
+    if (error.msg == YAML::ErrorMsg::EOF_IN_SCALAR) return complaint(name, 0, "has a quotation mark that is never closed");
     const int line = error.mark.line + 1;
     return complaint(name, line, fmt::format("is not valid YAML: {} (column {})", error.msg, error.mark.column + 1), likely_cause(*text, line).value_or(""));
   } catch (const std::exception& error) {

@@ -48,11 +48,24 @@ TEST(SavedText, WideCharactersArriveWholeOrNotAtAll) {
   EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n# x", true) + "\nb: 22"), HasSubstr("is not all that"));
   EXPECT_THAT(error_of("\xFF\xFE\0\0a\0\0\0:\0\0\0"s), HasSubstr("save the file as UTF-8")) << "UTF-32";
   EXPECT_THAT(error_of("\0\0\xFE\xFF\0\0\0a\0\0\0:"s), HasSubstr("save the file as UTF-8")) << "UTF-32";
+  EXPECT_EQ(read_saved_text("\xFE\xFF" + utf16("# ", false) + "\x54\x0C\x4E\x0A"), "# 同上");
   EXPECT_EQ(read_saved_text("\xFF\xFE" + utf16("# x\ra: 1\r\n", true)), "# x\na: 1\n");
   EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: x", true) + "\0\xDC"s), HasSubstr("is not all that"));
   EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: x\0y"s, true)), HasSubstr("control character"));
   EXPECT_THAT(error_of(std::string(64, '\0')), HasSubstr("control character"));
   EXPECT_THAT(error_of("a: 1\n\0\0\0\0"s), HasSubstr("control character"));
+}
+
+TEST(SavedText, AQuoteThatIsNotClosedSwallowsNothing) {
+  for (const char* open : {"\"DENY", "'DENY", "[DENY", "{DENY: 1", "[\"DENY]"}) {
+    for (const char* end : {"", "\n", "\n\n", "\n  ", "\n\t\n "})
+      EXPECT_NE(error_of(fmt::format("api:\n  header: {}\n  login:\n    user: op{}", open, end)), "") << open << end;
+  }
+  EXPECT_THAT(error_of("a: \"x\nb: 1\n"), HasSubstr("quotation mark"));
+  EXPECT_EQ(parse_yaml("a: |+\n  x\n\n", "node.yml").value().value, (boost::json::value{{"a", "x\n\n"}}));
+  EXPECT_EQ(parse_yaml("a: >\n x\n y\n ", "node.yml").value().value, (boost::json::value{{"a", "x y\n"}}));
+  EXPECT_EQ(parse_yaml("|\n x\n", "node.yml").value().value, "x\n");
+  EXPECT_EQ(parse_yaml("x\n", "node.yml").value().value, "x");
 }
 
 TEST(SavedText, ALastLineWithoutAColonIsRefused) {
