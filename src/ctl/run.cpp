@@ -161,7 +161,7 @@ std::optional<std::string> nearest_command(std::string_view name) {
 std::string find_command(const std::vector<std::string>& arguments) { return split(arguments).command; }
 
 void print_first_commands(std::ostream& out) {
-  for (const char* name : {"create", "join", "status", "doctor", "route", "backup", "edit-config", "switchover", "drain", "events"}) {
+  for (const char* name : {"create", "join", "status", "top", "doctor", "route", "backup", "edit-config", "switchover", "drain", "events"}) {
     fmt::print(out, "  {:<13} {}\n", name, find_row({name})->summary);
   }
 }

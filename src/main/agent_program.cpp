@@ -30,6 +30,7 @@
 #include "node/configuration/configuration.hpp"
 #include "node/configuration/reload.hpp"
 #include "node/examination/preflight.hpp"
+#include "node/requests/activity.hpp"
 #include "node/requests/admission.hpp"
 #include "node/requests/inquiries.hpp"
 #include "node/requests/logins.hpp"
@@ -220,6 +221,8 @@ class AgentProgram {
                       .cluster = [this](bool is_for_admin) { return asio::co_spawn(main_, show_cluster(is_for_admin), asio::use_awaitable); },
                       .logins = [this](net::HttpRequest request) { return asio::co_spawn(main_, logins_.answer(std::move(request)), asio::use_awaitable); },
                       .steps = [this](net::HttpRequest request, std::string actor) { return asio::co_spawn(main_, steps_->answer(std::move(request), std::move(actor)), asio::use_awaitable); },
+                      .activity = [this](bool is_for_admin) { return asio::co_spawn(main_, node::show_activity(*activity_, is_for_admin), asio::use_awaitable); },
+                      .end_session = [this](std::string id) { return asio::co_spawn(main_, node::end_session(*activity_, std::move(id)), asio::use_awaitable); },
                       .is_held = steps_->is_held(),
                       .admission = {.invite = [this] { return admission_.invite(); },
                                     .admit = [this](boost::json::object guest) { return admission_.admit(std::move(guest)); }},
@@ -387,6 +390,7 @@ class AgentProgram {
     peers_ = std::make_unique<peers::HttpPeers>(main_.get_executor(), settings_, warn, process_);
     postgres_ = std::make_unique<postgres::Instance>(main_.get_executor(), settings_, journal_, *launcher_, server_log());
     rehearsal_ = std::make_unique<postgres::Rehearsal>(*postgres_, board_);
+    activity_.emplace(*postgres_);
     board_.on_publish([this] { rehearsal_->follow_board(); });
     if (steps_->is_held()) return run_held();
     agent::KeeperWorld keeper_world{.store = store_->leases(), .clock = keeper_clock_, .guardian = *guardian_, .watchdog = watchdog_, .board = board_};
@@ -555,6 +559,7 @@ class AgentProgram {
   std::unique_ptr<peers::HttpPeers> peers_, api_peers_;
   std::unique_ptr<postgres::Instance> postgres_;
   std::unique_ptr<postgres::Rehearsal> rehearsal_;
+  std::optional<postgres::ActivityDesk> activity_;
   poolers::PgBouncers pgbouncers_{main_.get_executor(), board_, journal_};
   std::unique_ptr<agent::Keeper> keeper_;
   std::unique_ptr<agent::Agent> agent_;

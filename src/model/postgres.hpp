@@ -202,7 +202,7 @@ struct PostgresNode {
   std::int64_t wal_disk = 0;             // its size in MB, if parameters are derived from it
   std::optional<IdAges> id_ages;         // as of the last rehearsal
   std::optional<ServerLoad> load;        // the same
-  std::vector<DiskRoom> disks;           // as of the last look at them that has ended
+  std::vector<DiskRoom> disks;           // as of the last look at them; none while that hangs
   std::int64_t crashes = 0;              // of the server or one of its processes, since the agent began
   std::string postmaster_start_time;     // "2026-07-01 10:00:00.123456+00:00", empty if not running
   std::map<std::string, std::pair<std::string, std::string>> pending_restart;  // GUC -> old, new value

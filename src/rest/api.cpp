@@ -12,6 +12,7 @@
 #include <fmt/ranges.h>
 
 #include "model/authorship.hpp"
+#include "model/json_fields.hpp"
 #include "model/secrets.hpp"
 #include "net/basic_auth.hpp"
 #include "net/printable.hpp"
@@ -191,8 +192,10 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     }
     const bool may_check_password = (routed.route == Route::kGetConfig || routed.route == Route::kPublicView) && self->user_of(request);
     auto responding = respond(self, routed, target, std::move(request), std::move(peer));
-    if (!routed.is_unsafe && !may_check_password) co_return co_await std::move(responding);
-    // A change goes on to its end, and into the audit, though its client hangs up. So does the check of a password.
+    const bool shows_sessions = routed.route == Route::kActivity || routed.route == Route::kTop;
+    if (!routed.is_unsafe && !may_check_password && !shows_sessions) co_return co_await std::move(responding);
+    // A change goes on to its end, and into the audit, though its client hangs up. So does the check of a password,
+    // and a query in the agent's session, which a full server would not give back.
     auto undisturbed = asio::bind_cancellation_slot(asio::cancellation_slot(), asio::use_awaitable);
     co_return co_await asio::co_spawn(self->executor_, std::move(responding), std::move(undisturbed));
   }
@@ -304,6 +307,12 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
       if (routed.route == Route::kGetConfig) co_return get_config(readings_.now(), sees_secrets);
       co_return co_await world_.cluster(sees_secrets);
     }
+    if (routed.route == Route::kActivity && !world_.activity) co_return not_supported(request.method);
+    if (routed.route == Route::kActivity || routed.route == Route::kTop) {
+      const bool sees_queries = co_await is_admin(request, peer);
+      if (routed.route == Route::kTop) co_return co_await looks_.top(sees_queries);
+      co_return co_await world_.activity(sees_queries);
+    }
     if (routed.route == Route::kReport) co_return co_await looks_.status();
     if (routed.route == Route::kWhatIf) co_return co_await what_if(std::string(target.parameter("down").value_or("")));
     if (routed.route == Route::kEvents) co_return list_events(events_for(target, world_.history, world_.events_after), first_wanted(target, request.headers));
@@ -355,6 +364,15 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     co_return co_await looks_.without(std::move(member));
   }
 
+  asio::awaitable<Answer> end_session(net::HttpRequest request) {
+    if (!world_.end_session) co_return not_supported(request.method);
+    const auto body = required_object(request);
+    if (!body) co_return body.error();
+    std::string id = model::text_at(*body, "session");
+    if (id.empty()) co_return text(400, R"("session" is the id of one, as PID@TIME)");
+    co_return co_await world_.end_session(std::move(id));
+  }
+
   // What an operator did is told as the command line has it. What he only looked at is no event.
   asio::awaitable<Answer> run_command(net::HttpRequest request, net::PeerInfo peer) {
     const Reading reading = readings_.now();
@@ -382,6 +400,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (action == Route::kDoctor && !world_.doctor) co_return not_supported(request.method);
     if (action == Route::kDoctor) co_return co_await world_.doctor();
     if (world_.logins && (action == Route::kLookAtLogins || action == Route::kChangeLogins)) co_return co_await world_.logins(std::move(request));
+    if (action == Route::kEndSession) co_return co_await end_session(std::move(request));
     if (action == Route::kInvite && !world_.admission.invite) co_return not_supported(request.method);
     const bool sees_secrets = co_await is_admin(request, peer);
     if (action == Route::kInvite && !sees_secrets) co_return text(403, "a token gets a new node all passwords, so it is only for an admin with a login: set restapi.authentication");

@@ -138,6 +138,14 @@ asio::awaitable<Answer> Looks::without(std::string member) {
   co_return co_await run(std::move(words));
 }
 
+asio::awaitable<Answer> Looks::top(bool is_for_admin) {
+  const bool has_turn = co_await take_turn(clocks_.now() + kPatience);
+  if (!has_turn) co_return text(503, "the cluster is being looked at: try again");
+  std::vector<std::string> words{"top", "--json"};
+  if (!is_for_admin) words.emplace_back("--public");
+  co_return co_await run(std::move(words));
+}
+
 boost::asio::awaitable<StatusResults> CheckResults::latest() {
   if (run_command_ && (!asked_at_ || clocks_.now() >= *asked_at_ + kResultsLast)) {
     asked_at_ = clocks_.now();

@@ -5,8 +5,10 @@
 #include <iterator>
 #include <utility>
 
+#include "model/json_fields.hpp"
 #include "model/timestamp.hpp"
 #include "model/version.hpp"
+#include "model/visible_text.hpp"
 
 namespace matriarch::rest {
 namespace {
@@ -127,6 +129,30 @@ void add_health(const model::PostgresNode& node, Page& page) {
   page.add("matriarch_multixact_id_age", "gauge", "Age of the oldest multixact id. Row locks fail at about 2.1 billion.", node.id_ages->multixacts);
 }
 
+void add_load(const model::PostgresNode& node, const NodeStatus& status, Page& page) {
+  if (status.state != "running") return;
+  if (node.load) {
+    page.add("matriarch_connections", "gauge", "Connections of clients to this server.", node.load->connections);
+    page.add("matriarch_max_connections", "gauge", "The server's max_connections.", node.load->max_connections);
+    page.add("matriarch_sessions_waiting_for_locks", "gauge", "Sessions that wait for a lock.", node.load->waiting_for_locks);
+    page.add("matriarch_oldest_transaction_seconds", "gauge", "Age of the oldest open or prepared transaction, 0 without one.", node.load->oldest_transaction_seconds);
+  }
+  if (node.disks.empty()) return;
+  const auto label_of = [](const model::DiskRoom& disk) { return fmt::format("path=\"{}\"", escape_label(model::on_one_line(disk.path))); };
+  page.describe("matriarch_disk_free_bytes", "gauge", "Room left for Postgres on a file system with its data, WAL or tablespaces.");
+  for (const auto& disk : node.disks) page.sample(fmt::format("{}", disk.free_bytes), label_of(disk));
+  page.describe("matriarch_disk_size_bytes", "gauge", "Size of that file system.");
+  for (const auto& disk : node.disks) page.sample(fmt::format("{}", disk.size_bytes), label_of(disk));
+}
+
+void add_backups(const Reading& reading, Page& page) {
+  const auto* cluster = reading.last_known_cluster();
+  const auto last = cluster ? model::parse_timestamp(model::text_at(cluster->backups.document, "last_at")) : std::nullopt;
+  if (!last) return;
+  page.add("matriarch_last_backup_age_seconds", "gauge", "Time since the end of the newest backup that can be restored.",
+           std::chrono::floor<std::chrono::seconds>(reading.wall_now - *last).count());
+}
+
 void add_consumers(const model::PostgresNode& node, const NodeStatus& status, Page& page) {
   page.add("matriarch_commits_protected", "gauge", "Value is 1 if Postgres runs with the library of matriarch.protect_commits.", status.has_positions && node.protects_commits);
   if (!status.has_positions || !status.is_primary) return;
@@ -206,6 +232,8 @@ std::string metrics_text(const Reading& reading, const NodeStatus& status, const
   add_cluster(reading, status, page);
   add_own(reading, status, counters, page);
   add_health(*reading.postgres, page);
+  add_load(*reading.postgres, status, page);
+  add_backups(reading, page);
   add_consumers(*reading.postgres, status, page);
   return page.take();
 }

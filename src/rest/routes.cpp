@@ -47,6 +47,8 @@ Route own_route(std::string_view path) {
   if (path == "/matriarch/cluster") return Route::kPublicView;
   if (path == "/matriarch/process") return Route::kProcess;
   if (path == "/matriarch/report") return Route::kReport;
+  if (path == "/matriarch/activity") return Route::kActivity;
+  if (path == "/matriarch/top") return Route::kTop;
   if (path == "/matriarch/what-if") return Route::kWhatIf;
   return Route::kHealth;
 }
@@ -74,6 +76,7 @@ Routed route(std::string_view method, const Target& target) {
   if (method == "POST" && (target.path == "/matriarch/steps/progress" || target.path == "/matriarch/steps/catalogs")) return {.route = Route::kLookAtStep, .is_unsafe = true};
   if (method == "POST" && std::ranges::count(kWordsInOperation, target.path) > 0) return {.route = Route::kStep, .is_unsafe = true};
   if (method == "POST" && target.path == "/matriarch/operation/follow") return {.route = Route::kLookAtStep, .is_unsafe = true};
+  if (method == "POST" && target.path == "/matriarch/activity/end") return {.route = Route::kEndSession, .is_unsafe = true};
   if (method == "POST" && target.path == "/matriarch/join") return {.route = Route::kAdmit};
   if (method == "POST" && (target.path == "/matriarch/history/unmasked" || target.path == "/matriarch/history/author")) return {.route = Route::kPostRecords, .is_unsafe = true};
   if (method != "GET" && !asks_for_status) return {};

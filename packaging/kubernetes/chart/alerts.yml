@@ -34,6 +34,14 @@ groups:
     annotations:
       summary: "RELEASE: Another member became the primary"
       description: "`matriarch events` says why and how long it took"
+  - alert: PostgresBackupIsOld
+    expr: "min(matriarch_last_backup_age_seconds{scope=\"RELEASE\"}) > 8 * 86400"
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: "RELEASE: The last backup is more than eight days old"
+      description: "`matriarch backup now` takes one"
   - alert: PostgresNobodyCanTakeOver
     expr: "(count(patroni_postgres_streaming{scope=\"RELEASE\"} == 1 and patroni_failover_priority{scope=\"RELEASE\"} > 0) or vector(0)) == 0"
     for: 5m
@@ -66,6 +74,30 @@ groups:
     annotations:
       summary: "{{ $labels.name }} of RELEASE: The standby is more than 100 MB behind"
       description: "Look for long queries there, and at its disk and network"
+  - alert: PostgresConnectionsRunOut
+    expr: "matriarch_connections{scope=\"RELEASE\"} > 0.85 * matriarch_max_connections{scope=\"RELEASE\"}"
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.name }} of RELEASE: More than 85 % of the connections are taken"
+      description: "`matriarch top` shows who has them"
+  - alert: PostgresTransactionIsOld
+    expr: "matriarch_oldest_transaction_seconds{scope=\"RELEASE\"} > 86400"
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.name }} of RELEASE: A transaction has been open for more than a day"
+      description: "`matriarch top` shows whose it is"
+  - alert: PostgresDiskRunsFull
+    expr: "matriarch_disk_free_bytes{scope=\"RELEASE\"} < 0.4 * matriarch_disk_size_bytes{scope=\"RELEASE\"} and predict_linear(matriarch_disk_free_bytes{scope=\"RELEASE\"}[1h], 4 * 3600) < 0"
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.name }} of RELEASE: At this rate the disk of {{ $labels.path }} is full within four hours"
+      description: "`matriarch status` names a slot or an archive that keeps WAL; else make room"
   - alert: PostgresStoreIsUnreachable
     expr: "matriarch_store_reachable{scope=\"RELEASE\"} == 0"
     for: 1m
@@ -242,6 +274,22 @@ groups:
     annotations:
       summary: "RELEASE: The primary cannot commit."
       description: "`matriarch status` has the particulars. Next: mend the reason above"
+  - alert: MatriarchLockQueue
+    expr: "max by (scope) (matriarch_check{scope=\"RELEASE\",check=\"lock_queue\"} == 1)"
+    for: 3m
+    labels:
+      severity: critical
+    annotations:
+      summary: "RELEASE: Sessions queue for a lock, and one has waited, or their blocker has idled in its transaction, for 10 s (matriarch.health.lock_queue_after)."
+      description: "`matriarch status` has the particulars. Next: matriarch top RELEASE"
+  - alert: MatriarchOldTransaction
+    expr: "max by (scope) (matriarch_check{scope=\"RELEASE\",check=\"old_transaction\"} == 1)"
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: "RELEASE: A transaction has held back vacuum for 2 hours (matriarch.health.old_transaction_after)."
+      description: "`matriarch status` has the particulars. Next: matriarch top RELEASE"
   - alert: MatriarchTransactionIdsOld
     expr: "max by (scope) (matriarch_check{scope=\"RELEASE\",check=\"transaction_ids_old\"} == 1)"
     for: 10m

@@ -1,11 +1,12 @@
-// What ends all writes though the primary runs, and no failover mends. Each row shows the findings of the probe that
-// has its name.
+// What stops the applications though the server runs, and no failover mends. Each row shows the findings of the probe
+// that has its name.
 #include "checks/rows/rows.hpp"
 
 namespace matriarch::checks {
 
 std::vector<Check> write_rows() {
   const Step vacuum{"end what holds vacuum back, and run VACUUM in that database"};
+  const Step top{"{matriarch} top {cluster}", "it shows the session, and `top --end` ends it"};
   std::vector<Check> rows{
       {"transaction_ids_used_up", Verdict::kDown, "the age of transaction and multixact ids",
        "PostgreSQL refuses every write against wraparound.", vacuum},
@@ -14,6 +15,12 @@ std::vector<Check> write_rows() {
        "a commit after each change, and hourly, unless the applications have made one",
        "The primary cannot commit.",
        {"mend the reason above"}},
+      {"lock_queue", Verdict::kRisk, "each server's sessions and locks",
+       "Sessions queue for a lock, and one has waited, or their blocker has idled in its transaction, for 10 s "
+       "(matriarch.health.lock_queue_after).",
+       top},
+      {"old_transaction", Verdict::kWarn, "each server's sessions and prepared transactions",
+       "A transaction has held back vacuum for 2 hours (matriarch.health.old_transaction_after).", top},
       {"transaction_ids_old", Verdict::kWarn, "the age of transaction and multixact ids",
        "They are older than 500 million, and twice the age at which autovacuum freezes them; or than 1.6 billion. "
        "Or 70 % of the members of multixacts are used.",

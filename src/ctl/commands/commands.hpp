@@ -40,6 +40,7 @@ int run_remove(Context& context, Words words);
 int run_demote_cluster(Context& context, Words words);
 int run_promote_cluster(Context& context, Words words);
 int run_status(Context& context, Words words);
+int run_top(Context& context, Words words);
 int run_why(Context& context, Words words);
 int run_why_no_leader(Context& context, Words words);
 int run_what_if(Context& context, Words words);

@@ -34,6 +34,7 @@ constexpr std::array kCommands{
     Command{"doctor", kSetUp, kLooks, "matriarch.doctor/1", "The checks of status, and slower ones of every host", run_doctor, Loads::kItself},
     Command{"tls", kSetUp, kChanges, "the certificates", "Show or renew the certificates of this node", run_tls},
     Command{"status", kLook, kLooks, "matriarch.status/1", "One screen at 3 a.m.: who leads, what is wrong, what can be lost", run_status},
+    Command{"top", kLook, kChanges, "matriarch.top/1; with --end, matriarch.change/1", "Show what the database is doing: who blocks whom, old transactions, connections", run_top},
     Command{"list", kLook, kLooks, "the rows", "List the members of a cluster", run_list},
     Command{"topology", kLook, kLooks, "matriarch.topology/1", "Show who follows whom", run_topology},
     Command{"history", kLook, kLooks, "the rows", "Show the history of failovers and switchovers", run_history},

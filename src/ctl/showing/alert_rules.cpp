@@ -34,6 +34,9 @@ constexpr std::array kOfCluster{
     Alert{"PostgresPrimaryChanged", "info", "0s",
           "max(patroni_postgres_timeline{@}) > max(patroni_postgres_timeline{@} offset 10m)",
           "Another member became the primary", "`matriarch events` says why and how long it took"},
+    // The check backup_overdue knows the schedule. This is for a cluster whose schedule is off.
+    Alert{"PostgresBackupIsOld", "warning", "10m", "min(matriarch_last_backup_age_seconds{@}) > 8 * 86400",
+          "The last backup is more than eight days old", "`matriarch backup now` takes one"},
 };
 
 // Where there are members that could take over.
@@ -54,6 +57,16 @@ constexpr std::array kOfEachMember{
     Alert{"PostgresStandbyLags", "warning", "5m",
           "scalar(max(patroni_xlog_location{@})) - patroni_xlog_replayed_location{@} > 1e8 and patroni_replica{@} == 1",
           "The standby is more than 100 MB behind", "Look for long queries there, and at its disk and network"},
+    Alert{"PostgresConnectionsRunOut", "warning", "5m",
+          "matriarch_connections{@} > 0.85 * matriarch_max_connections{@}",
+          "More than 85 % of the connections are taken", "`matriarch top` shows who has them"},
+    Alert{"PostgresTransactionIsOld", "warning", "5m", "matriarch_oldest_transaction_seconds{@} > 86400",
+          "A transaction has been open for more than a day", "`matriarch top` shows whose it is"},
+    Alert{"PostgresDiskRunsFull", "warning", "15m",
+          "matriarch_disk_free_bytes{@} < 0.4 * matriarch_disk_size_bytes{@} and "
+          "predict_linear(matriarch_disk_free_bytes{@}[1h], 4 * 3600) < 0",
+          "At this rate the disk of {{ $labels.path }} is full within four hours",
+          "`matriarch status` names a slot or an archive that keeps WAL; else make room"},
     Alert{"PostgresStoreIsUnreachable", "warning", "1m", "matriarch_store_reachable{@} == 0",
           "The member does not reach the store: it cannot take over",
           "`matriarch store status`, or the tool of your store"},

@@ -57,7 +57,8 @@ Screen screen_of(const Streams& streams, const std::map<std::string, std::string
   const auto no_colours = environment.find("NO_COLOR"), terminal = environment.find("TERM");
   return {.width = is_known ? size.ws_col : std::size_t{0},
           .has_colours = (no_colours == environment.end() || no_colours->second.empty()) &&
-                         terminal != environment.end() && terminal->second != "dumb"};
+                         terminal != environment.end() && terminal->second != "dumb",
+          .height = size.ws_row};
 }
 
 std::string wrapped(const std::string& text, std::size_t width, std::size_t indent) {

@@ -15,6 +15,7 @@ using checks::Verdict;
 struct Screen {
   std::size_t width = 0;  // 0: lines may have any length
   bool has_colours = false;
+  std::size_t height = 0;  // 0: not known
 };
 Screen screen_of(const Streams& streams, const std::map<std::string, std::string>& environment);
 

@@ -287,16 +287,6 @@ json::object lost_member_json(const Facts& facts, const checks::LostMember& lost
 
 }  // namespace
 
-std::string duration_text(std::chrono::seconds duration) {
-  const auto days = duration / std::chrono::days{1};
-  const auto hours = duration % std::chrono::days{1} / std::chrono::hours{1};
-  const auto minutes = duration % std::chrono::hours{1} / std::chrono::minutes{1};
-  if (days >= 2) return fmt::format("{} d", days);
-  if (days * 24 + hours) return fmt::format("{} h {} min", days * 24 + hours, minutes);
-  if (minutes) return fmt::format("{} min", minutes);
-  return fmt::format("{} s", duration.count());
-}
-
 std::string verdict_text(const Facts& facts, const Judgement& judgement, bool tells_of_service) {
   std::string text = head_line(facts, judgement);
   text += labelled("doing", operation_lines(facts));

@@ -7,11 +7,15 @@
 
 #include "checks/judgement.hpp"
 #include "client/facts.hpp"
+#include "model/duration_text.hpp"
 
 namespace matriarch::ctl {
 
 using checks::Candidate;
+using checks::Facts;
 using checks::Judgement;
+using checks::MemberFacts;
+using model::duration_text;
 
 struct RecentEvent {
   std::string at, member, kind, text;
@@ -27,8 +31,5 @@ std::string status_text(const Facts& facts, const Judgement& judgement, const st
 
 // Schema "matriarch.status/1": every field always present, null when unknown, units in the names.
 boost::json::object status_json(const Facts& facts, const Judgement& judgement);
-
-// "12 d", "3 h 20 min", "41 s".
-std::string duration_text(std::chrono::seconds duration);
 
 }  // namespace matriarch::ctl

@@ -25,6 +25,12 @@ void Watch::check(const Arguments& arguments) {
   seconds_ = value == 0 ? std::nullopt : std::optional(value);
 }
 
+void Watch::repeat_unless_told() {
+  if (!text_) seconds_ = 2.0;
+}
+
+bool Watch::repeats() const { return seconds_.has_value(); }
+
 void Watch::repeat(Context& context, bool clears_screen, const std::function<void()>& show) const {
   if (!seconds_) return show();
   while (true) {

@@ -14,6 +14,9 @@ class Watch {
  public:
   void add_to(Arguments& arguments);
   void check(const Arguments& arguments);
+  // After `check`: as -W, unless -w was given.
+  void repeat_unless_told();
+  bool repeats() const;
   // Once without a watch. A failed refresh is reported and tried again while watching.
   void repeat(Context& context, bool clears_screen, const std::function<void()>& show) const;
 

@@ -37,6 +37,7 @@ FileSystemLook measure_room(const std::string& directory, Holds holds) {
   if (::statvfs(directory.c_str(), &room) != 0 || room.f_blocks == 0) return {};
   FileSystemLook look{.used = percent_taken(room.f_blocks - room.f_bfree, room.f_bavail)};
   const auto free = static_cast<std::uint64_t>(room.f_bavail) * room.f_frsize;
+  look.disks = {{directory, static_cast<std::uint64_t>(room.f_blocks) * room.f_frsize, free}};
   const bool may_be_small = holds == Holds::kTablespace || holds == Holds::kSharedMemory;
   if (free < kLeastFreeBytes && (!may_be_small || room.f_bavail < room.f_blocks / 20)) {
     look.troubles.push_back(
@@ -96,6 +97,7 @@ bool is_removed(const std::string& file) {
 void FileSystemLook::add(const FileSystemLook& other) {
   troubles.insert(troubles.end(), other.troubles.begin(), other.troubles.end());
   used = std::max(used, other.used);
+  disks.insert(disks.end(), other.disks.begin(), other.disks.end());
 }
 
 void with_spare_inodes(const std::string& data_directory, const std::function<void()>& write) {

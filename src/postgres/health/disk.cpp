@@ -99,7 +99,10 @@ Look look_at(const std::string& data_directory, std::int64_t ballast, std::atomi
   look_at_ballast(wal, ballast, look);
   look.add(look_at_file_system(wal, Holds::kWal));
   wal_writes = true;
-  if (are_on_two_devices(data_directory, wal)) look.add(look_at_file_system(data_directory, Holds::kData));
+  if (are_on_two_devices(data_directory, wal))
+    look.add(look_at_file_system(data_directory, Holds::kData));
+  else if (!look.disks.empty())
+    look.disks.front().path = data_directory;
   return look;
 }
 
@@ -125,8 +128,12 @@ asio::awaitable<void> look(std::shared_ptr<Site> site, std::shared_ptr<UnderWay>
 }
 
 void tell(Site& site, const FileSystemLook& look) {
-  if (site.board.now().disk_used != look.used)
-    site.board.change([&](model::PostgresNode& node) { node.disk_used = look.used; });
+  if (site.board.now().disk_used != look.used || site.board.now().disks != look.disks) {
+    site.board.change([&](model::PostgresNode& node) {
+      node.disk_used = look.used;
+      node.disks = look.disks;
+    });
+  }
   note_troubles(site, model::Topic::kDisks, look.troubles);
 }
 

@@ -7,6 +7,8 @@
 #include <boost/asio/detached.hpp>
 
 #include "model/placeholders.hpp"
+#include "postgres/activity/digest.hpp"
+#include "postgres/activity/sessions.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/health/crashes.hpp"
 #include "postgres/process/watching.hpp"
@@ -38,7 +40,7 @@ struct Trials {
   bool is_primary = false;
   Deadline in_role_since = steady_now();
   SpotCheck seen;  // the last that was answered
-  Trial spot_check, census, ids, commits, inventory, routers;
+  Trial spot_check, census, sessions, ids, commits, inventory, routers;
   CommitWatch commit_watch;
   std::map<model::MemberName, std::shared_ptr<Trial>> logins;
   std::shared_ptr<InventoryMemory> memory = std::make_shared<InventoryMemory>();
@@ -169,8 +171,27 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     trials.census.begin({}, steady_now());
     std::optional<Probed> counted;
     if (seen) counted = co_await take_census(*site_, *cluster, in_role_for);
+    const auto load = counted ? counted->inventory.census.value_or(model::Census()).load : std::nullopt;
+    site_->board.change([&](model::PostgresNode& node) { node.load = load; });
     trials.census.end(std::move(counted), steady_now());
+    // Also without a spot check, which a lock on a catalog keeps from its work.
+    trials.sessions.begin({}, steady_now());
+    std::optional<Probed> of_sessions;
+    if (seen || !seen.error().connection_lost) of_sessions = co_await look_at_sessions(load);
+    trials.sessions.end(std::move(of_sessions), steady_now());
     if (seen) co_await look_at_writes(trials, *cluster);
+  }
+
+  // A calm server is asked nothing more.
+  asio::awaitable<Probed> look_at_sessions(std::optional<model::ServerLoad> load) {
+    const model::DynamicSettings& dynamic = site_->settings->dynamic;
+    const SessionPatience patience{dynamic.lock_queue_after, dynamic.old_transaction_after};
+    Probed probed;
+    if (load && !may_have_findings(*load, patience)) co_return probed;
+    auto seen = co_await read_sessions(*site_, Sessions::kBusy);
+    if (seen) co_return judge_sessions(std::move(*seen), patience);
+    probed.could_not_ask(kChecksOfSessions, causes_in(seen.error().what));
+    co_return probed;
   }
 
   asio::awaitable<void> look_at_writes(Trials& trials, const model::Cluster& cluster) {
@@ -228,6 +249,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     RehearsalReport report(steady_now());
     report.add(trials_->spot_check, kSpotChecks);
     report.add(trials_->census, kChecksOfCensus);
+    report.add(trials_->sessions, kChecksOfSessions);
     report.add(trials_->ids, kChecksOfIds);
     report.add(trials_->commits, kChecksOfCommits);
     report.add(trials_->inventory, kChecksOfInventory);

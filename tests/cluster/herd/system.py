@@ -9,7 +9,7 @@ import socket
 import subprocess
 import tempfile
 import time
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 PROJECT = Path(__file__).resolve().parents[3]
@@ -163,6 +163,17 @@ def is_alive(pid):
 def own_memory(pid):
     """Bytes of memory that no file stands behind."""
     return next(int(line.split()[1]) * 1024 for line in Path(f"/proc/{pid}/status").read_text().splitlines() if line.startswith("RssAnon:"))
+
+
+def cpu_seconds(pids):
+    """The scheduler's nanoseconds, as in schedstat, but with the threads that have ended. Children that have ended are known only in ticks."""
+    seconds = 0.0
+    for pid in pids:
+        with suppress(OSError):  # it has ended, and counts with its parent
+            ticks = sum(map(int, Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[13:15]))
+            clock = ~pid << 3 | 2  # clock_getcpuclockid(3), which Python lacks
+            seconds += time.clock_gettime(clock) + ticks / os.sysconf("SC_CLK_TCK")
+    return seconds
 
 
 def age_s(pid):

@@ -33,6 +33,7 @@ MATRIX = [
     ("admin", "PATCH", "/config", {"matriarch": {"failover": {"window": "wide"}}}),
     ("admin", "PUT", "/config", {"ttl": "long"}),
     ("admin", "POST", "/matriarch/history/unmasked", None),
+    ("admin", "POST", "/matriarch/activity/end", {"session": "1@then"}),
     ("admin", "POST", "/failsafe", {}),
     ("admin", "POST", "/citus", {}),
     ("admin", "POST", "/mpp", {}),

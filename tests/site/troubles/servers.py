@@ -10,6 +10,8 @@ NOT_AT_A_SITE.update({
     "not_compared": "lasts only between a promotion and the first login there; tests/unit/ctl",
     "database_closed": "the primary hands over before `status` is asked; the campaign's `missing-locale`",
     "cannot_fork": "the primary hands over before `status` is asked; tests/cluster/failover/test_ailing_hosts.py",
+    "lock_queue": "it needs clients that wait: tests/cluster/monitoring/test_top.py",
+    "old_transaction": "the same",
     "transaction_ids_old": "the age stays in the catalog: tests/cluster/failover/test_unfit.py",
     "transaction_ids_used_up": "the same",
     "commit_fails": "it follows from a cause that has its own check",

@@ -212,6 +212,10 @@ std::set<std::string> metrics_of_a_member() {
   auto postgres = std::make_shared<model::PostgresNode>();
   postgres->state = model::PostgresState::kRunning;
   postgres->observed_at = model::Instant{std::chrono::seconds(1)};
+  postgres->load.emplace();
+  postgres->disks = {{.path = "/data"}};
+  snapshot->seen.store.cluster = std::make_shared<model::Cluster>(
+      model::Cluster{.backups = {.document = {{"last_at", "2030-03-04T10:00:00Z"}}}});
   reading.snapshot = snapshot;
   reading.settings = std::make_shared<const model::Settings>();
   reading.postgres = postgres;

@@ -113,6 +113,9 @@ Situation a_busy_primary() {
   primary.node().wal_senders = {{.application_name = model::MemberName("pg-b"), .usename = "repl"}};
   primary.node().pending_restart["max_connections"] = {"100", "200"};
   primary.node().id_ages = model::IdAges{.transactions = 7};
+  primary.node().load = model::ServerLoad{};
+  primary.node().disks = {{.path = "/data"}};
+  primary.cluster.backups.document = object(R"({"last_at":"2026-03-01T00:00:00Z"})");
   primary.settings.tags.custom = object(R"({"zone":"a"})");
   primary.settings.watchdog.mode = model::WatchdogMode::kRequired;
   primary.snapshot.seen.watchdog_healthy = false;

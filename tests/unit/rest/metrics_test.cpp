@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include "model/timestamp.hpp"
 #include "unit/rest/situation.hpp"
 
 namespace matriarch::rest {
@@ -32,6 +33,15 @@ TEST(Metrics, AreCalledAsInPatroni) {
     EXPECT_THAT(text, HasSubstr(line));
   }
   EXPECT_EQ(text.back(), '\n');
+}
+
+TEST(Metrics, TellTheAgeOfTheLastBackupThatCanBeRestored) {
+  Situation primary;
+  primary.as_primary().with_lease();
+  EXPECT_THAT(metrics(primary), Not(HasSubstr("matriarch_last_backup_age_seconds")));
+  const auto now = primary.reading().wall_now;
+  primary.cluster.backups.document = {{"last_at", model::format_timestamp(now - 1h)}, {"newest_at", model::format_timestamp(now)}};
+  EXPECT_THAT(metrics(primary), HasSubstr("matriarch_last_backup_age_seconds{scope=\"orders\",name=\"pg-a\"} 3600\n"));
 }
 
 TEST(Metrics, TellOfFailsafeMode) {

@@ -1,0 +1,132 @@
+#include "postgres/activity/digest.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <tuple>
+
+#include "model/duration_text.hpp"
+#include "model/visible_text.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+using model::SessionActivity;
+
+constexpr std::size_t kMostQueues = 5, kMostTransactions = 10, kMostClientGroups = 5, kMostFindingsOfSessions = 3;
+// A single waiter is often meant to wait, as CREATE INDEX CONCURRENTLY is.
+constexpr std::int64_t kShortestQueue = 2;
+constexpr std::string_view kOfImports = "Matriarch import";  // how their sessions' application_name begins
+
+template <typename T>
+std::vector<T> at_most(std::size_t count, std::vector<T> all) {
+  all.resize(std::min(all.size(), count));
+  return all;
+}
+
+bool has_lasted(std::int64_t seconds, model::Milliseconds patience) {
+  return patience.count() > 0 && std::chrono::seconds(seconds) >= patience;
+}
+
+// Of the applications: the oldest first.
+std::vector<SessionActivity> transactions_in(const SeenSessions& seen, bool (*counts)(const SessionActivity&)) {
+  std::vector<SessionActivity> found;
+  for (const auto& [key, session] : seen.all) {
+    if (session.kind != SessionActivity::Kind::kServer && session.transaction_seconds && counts(session))
+      found.push_back(session);
+  }
+  std::ranges::stable_sort(found, {}, &SessionActivity::began_at);
+  return found;
+}
+
+void make_visible(SessionActivity& session) {
+  for (std::string* text : {&session.name, &session.user, &session.database, &session.application, &session.wait_event})
+    *text = model::on_one_line(*text);
+  session.query = session.query.transform(model::with_its_lines);
+}
+
+void count_clients(const SeenSessions& seen, model::Activity& activity) {
+  model::ConnectionUse& use = activity.connections;
+  use.used = 1;  // ours
+  std::map<std::tuple<std::string, std::string, std::string>, std::int64_t> groups;
+  for (const auto& [key, session] : seen.all) {
+    if (session.kind != SessionActivity::Kind::kClient) continue;
+    ++use.used;
+    ++groups[{session.user, session.database, session.application}];
+    if (session.lock)
+      ++use.waiting;
+    else if (session.idles_in_transaction())
+      ++use.idle_in_transaction;
+    else if (session.state == "active")
+      ++use.active;
+  }
+  for (const auto& [who, count] : groups) {
+    const auto& [user, database, application] = who;
+    activity.clients.push_back(
+        {model::on_one_line(user), model::on_one_line(database), model::on_one_line(application), count});
+  }
+  std::ranges::stable_sort(activity.clients, std::greater(), &model::ClientGroup::connections);
+  activity.clients = at_most(kMostClientGroups, std::move(activity.clients));
+}
+
+// Behind an idle root it is of no account how long each has waited: clients with a timeout come and go.
+bool stops_work(const model::LockQueue& queue, model::Milliseconds patience) {
+  const SessionActivity& root = queue.sessions.front();
+  const std::int64_t idle_for = root.idles_in_transaction() ? root.state_seconds : 0;
+  return queue.waiting >= kShortestQueue && has_lasted(std::max(queue.longest_wait_seconds, idle_for), patience);
+}
+
+}  // namespace
+
+model::Activity activity_of(const SeenSessions& seen, model::ConnectionUse limits) {
+  const auto does_not_wait = [](const SessionActivity& session) { return !session.lock; };
+  model::Activity activity{.shows_queries = true,
+                           .connections = limits,
+                           .lock_queues = at_most(kMostQueues, lock_queues_in(seen)),
+                           .transactions = at_most(kMostTransactions, transactions_in(seen, does_not_wait))};
+  count_clients(seen, activity);
+  std::ranges::for_each(activity.transactions, make_visible);
+  for (model::LockQueue& queue : activity.lock_queues) std::ranges::for_each(queue.sessions, make_visible);
+  return activity;
+}
+
+// Who waits is in a transaction, so no wait is older than the oldest of those.
+bool may_have_findings(const model::ServerLoad& load, SessionPatience patience) {
+  return has_lasted(load.oldest_transaction_seconds, patience.old_transaction) ||
+         (load.waiting_for_locks >= kShortestQueue && has_lasted(load.oldest_transaction_seconds, patience.lock_queue));
+}
+
+Probed judge_sessions(SeenSessions seen, SessionPatience patience) {
+  Probed probed;
+  // Applications wait for these on purpose, as for the turn to lead, and for as long as they like.
+  for (auto& [key, session] : seen.all) {
+    if (!session.lock || session.lock->type != "advisory") continue;
+    session.lock.reset();
+    seen.blockers.erase(key);
+  }
+  auto queues = lock_queues_in(seen);
+  std::erase_if(queues, [&](const model::LockQueue& queue) { return !stops_work(queue, patience.lock_queue); });
+  for (const model::LockQueue& queue : at_most(kMostFindingsOfSessions, std::move(queues))) {
+    probed.fail("lock_queue",
+                fmt::format("has {} sessions that wait for locks behind {}{}", queue.waiting,
+                            model::described(queue.sessions.front()),
+                            queue.roots > 1 ? fmt::format(", and behind {} more", queue.roots - 1) : ""),
+                queue.next);
+  }
+  // The first copy of an import takes hours, and nobody should be advised to end it.
+  const auto holds_back_vacuum = [](const SessionActivity& session) {
+    return session.holds_back_vacuum && !session.application.starts_with(kOfImports);
+  };
+  for (const SessionActivity& holder : at_most(kMostFindingsOfSessions, transactions_in(seen, holds_back_vacuum))) {
+    const std::int64_t age = holder.transaction_seconds.value_or(0);
+    if (!has_lasted(age, patience.old_transaction)) break;
+    probed.fail("old_transaction",
+                fmt::format("has a transaction of {} that holds back vacuum: {}",
+                            model::duration_text(std::chrono::seconds(age)), model::described(holder)),
+                step_against(holder));
+  }
+  return probed;
+}
+
+}  // namespace matriarch::postgres
