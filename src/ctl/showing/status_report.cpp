@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 #include <map>
+#include <span>
 
 #include "checks/consumers.hpp"
 #include "checks/operation.hpp"
@@ -22,6 +23,9 @@ namespace matriarch::ctl {
 namespace {
 
 namespace json = boost::json;
+
+// `status` is one screen, however many slots a site has.
+constexpr std::ptrdiff_t kMostAlike = 5, kMostConsumers = 3;
 
 std::string postgres_text(const Facts& facts) {
   for (const auto& member : facts.members) {
@@ -293,20 +297,40 @@ std::string verdict_text(const Facts& facts, const Judgement& judgement, bool te
   if (tells_of_service) text += promise_lines(judgement.promise("writes"));
   if (const std::string line = change_line(facts); tells_of_service && !line.empty()) text += labelled("changed", {line});
   std::vector<std::string> because;
+  std::vector<checks::Advice> steps_shown, steps_left_out;
+  std::map<std::pair<std::string, std::string>, std::ptrdiff_t> alike;  // so far, by check and member
   for (const auto* cause : checks::in_reading_order(judgement.causes)) {
-    because.push_back(fmt::format("{}{}{}{}", cause->follows ? "  so " : "", cause->member, cause->member.empty() ? "" : " ", cause->text));
+    const std::ptrdiff_t number = ++alike[{cause->code, cause->member}];
+    const bool is_shown = !tells_of_service || number <= kMostAlike;
+    (is_shown ? steps_shown : steps_left_out).append_range(cause->next);
+    if (is_shown) {
+      because.push_back(fmt::format("{}{}{}{}", cause->follows ? "  so " : "", cause->member, cause->member.empty() ? "" : " ", cause->text));
+    } else if (number == kMostAlike + 1) {
+      const auto all = std::ranges::count_if(judgement.causes, [&](const auto& one) { return one.code == cause->code && one.member == cause->member; });
+      because.push_back(fmt::format("and {} more of {}: `doctor` and `status --json` have them all, with their steps", all - kMostAlike, cause->code));
+    }
   }
   text += labelled("because", because);
   std::vector<std::string> next;
-  for (std::size_t i = 0; i < judgement.steps.size(); ++i) next.push_back(fmt::format("{}. {}", i + 1, judgement.steps[i].text()));
+  for (const checks::Advice& step : judgement.steps) {
+    if (std::ranges::contains(steps_shown, step) || !std::ranges::contains(steps_left_out, step)) next.push_back(fmt::format("{}. {}", next.size() + 1, step.text()));
+  }
   return text + labelled(kLabelOfSteps, next) + labelled("unknown", unknown_lines(judgement));
 }
 
 std::vector<std::string> consumer_lines(const Facts& facts) {
   std::vector<std::string> lines;
-  for (const auto& consumer : checks::consumers_of(facts)) {
+  auto consumers = checks::consumers_of(facts);
+  const auto named = std::ssize(consumers) > kMostConsumers + 1 ? consumers.begin() + kMostConsumers : consumers.end();
+  std::ranges::stable_sort(consumers, std::greater(), [](const auto& one) { return std::tuple(!one.slot.active, one.is_on_standby, one.lag_bytes); });
+  for (const auto& consumer : std::span(consumers.begin(), named)) {
     lines.push_back(fmt::format("{} is {} behind{}{}", consumer.slot.name, checks::bytes_text(consumer.lag_bytes), consumer.slot.active ? "" : ", not connected",
                                 consumer.is_on_standby ? ", and unprotected: it reads from the standby " + consumer.member : ""));
+  }
+  if (const std::span rest(named, consumers.end()); !rest.empty()) {
+    const auto idle = std::ranges::count_if(rest, [](const auto& one) { return !one.slot.active; });
+    lines.push_back(fmt::format("and {} more slots, at most {} behind{}", rest.size(), checks::bytes_text(std::ranges::max(rest, {}, &checks::Consumer::lag_bytes).lag_bytes),
+                                idle > 0 ? fmt::format(", {} not connected", idle) : ""));
   }
   return lines;
 }
