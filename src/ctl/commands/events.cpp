@@ -15,14 +15,17 @@ namespace matriarch::ctl {
 
 using namespace std::chrono_literals;
 
+constexpr std::ptrdiff_t kNewestEvents = 200;
+
 int run_events(Context& context, Words words) {
   Words names;
-  bool follow = false, audit = false;
+  bool follow = false, audit = false, all = false;
   std::optional<std::string> since_text;
   context.allow_unknown_cluster();
   Arguments arguments(context, "[CLUSTER_NAME]", "What happened on every Matriarch member, merged by time");
   arguments.option("--since", since_text, "Only the last part, as in 2h").flag("--follow", follow, "Go on with new events").rest(names);
   arguments.flag("--audit", audit, "Only who asked for a change, from where, with what result; and what changed in the configuration");
+  arguments.flag("--all", all, fmt::format("All that are kept. Without this, --since or --json: the newest {}", kNewestEvents));
   arguments.parse(std::move(words));
   const auto since = duration_of(arguments, "--since", since_text, model::Milliseconds{0});
   const auto cluster_name = context.cluster_in(names);
@@ -32,11 +35,16 @@ int run_events(Context& context, Words words) {
   auto events = story.read_on(context, sources);
   if (!sources.store_error.empty()) fmt::print(context.streams().err, "Warning: {}\n", sources.store_error);
   for (const auto& name : story.silent_members(sources.cluster)) fmt::print(context.streams().err, "Warning: {} does not answer: most of its events are missing\n", name);
-  while (true) {
+  for (bool is_cut = !all && !since_text && !context.answers_in_json();; is_cut = false) {
+    std::erase_if(events, [&](const MemberEvent& event) {
+      const auto at = since_text ? model::parse_timestamp(event.at) : std::nullopt;
+      return (at && *at < begin) || (audit && !is_audit(event));
+    });
+    if (const auto earlier = std::ssize(events) - kNewestEvents; is_cut && earlier > 0) {
+      context.caution("{} earlier events are left out: --since 12h or --all shows more", earlier);
+      events.erase(events.begin(), events.begin() + earlier);
+    }
     for (const auto& event : events) {
-      const auto at = model::parse_timestamp(event.at);
-      if (since_text && at && *at < begin) continue;
-      if (audit && !is_audit(event)) continue;
       if (context.answers_in_json()) context.print_json(event_json(event));
       else fmt::print(context.out(), "{}  {:<10} {:<20} {:<7}  {}\n", checks::with_plain_times(event.at, checks::Precision::kMilliseconds), event.member, event.kind, event.severity, event.text);
     }

@@ -144,7 +144,7 @@ void report_cluster(Context& context, ReportArchive& archive, const std::string&
   report_configuration(context, archive, sources);
   report_command(context, archive, "status.txt", {"status", name});
   report_command(context, archive, "doctor.txt", {"doctor"});
-  report_command(context, archive, "events.txt", {"events", name});
+  report_command(context, archive, "events.txt", {"events", name, "--all"});
   report_command(context, archive, "config-history.txt", {"config", "history", name});
   if (has_store) {  // each would wait for it once more
     report_command(context, archive, "status.json", {"status", name, "--json"});

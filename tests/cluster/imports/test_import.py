@@ -51,7 +51,7 @@ def test_cut_back_cut_and_finish_lose_nothing_and_leave_nothing(build):
         written = [path for place in beside_data for path in (place, *place.rglob("*")) if path.is_file()]
         written += [path for node in target.nodes for path in node.data.glob("base/pgsql_tmp/*")]
         assert [path for path in written if b"s0urce" in path.read_bytes()] == []
-        assert target.do("events").count("a cut was made") == 3
+        assert target.do("events", "--all").count("a cut was made") == 3
 
 
 def test_a_hosted_source_with_three_databases_has_a_way_back(build):

@@ -47,7 +47,7 @@ def test_no_transaction_fails_in_a_switchover(way, times):
             bench.wait_for_commits(100)
     print(f"{times} switchovers, {bench.commits()} transactions, {len(bench.failed)} failed, at most {bench.longest_gap_s():.2f} s without one")
     assert bench.failed + bench.refused == []
-    events = way.herd.ctl("events").stdout
+    events = way.herd.ctl("events", "--all").stdout
     assert events.count("clients_held") >= times and "_timeout" not in events
 
 
