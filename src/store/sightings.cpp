@@ -8,6 +8,10 @@ namespace {
 
 using EntryState = model::RosterEntry::State;
 
+// A loss may be put on record by an agent that was away itself, and has only the time of the last renewal. Whoever saw
+// the member later corrects that; but agents that all watched differ by some seconds, too.
+constexpr std::chrono::minutes kLeastCorrection{1};
+
 // Removed members go before lost ones.
 void forget_oldest(model::Roster& roster) {
   std::vector<std::tuple<bool, model::WallTime, model::MemberName>> absent;
@@ -23,8 +27,9 @@ bool needs_no_write(const model::Roster& stored, const model::Roster& next) {
   return std::ranges::equal(stored.entries, next.entries, [](const auto& before, const auto& after) {
     model::RosterEntry renewed = before.second;
     renewed.last_seen = after.second.last_seen;
+    const bool is_lost = renewed.state == EntryState::kLost;
     return before.first == after.first && renewed == after.second &&
-           renewed.last_seen < before.second.last_seen + kRosterRenewal;
+           renewed.last_seen < before.second.last_seen + (is_lost ? kLeastCorrection : kRosterRenewal);
   });
 }
 
@@ -64,8 +69,12 @@ std::optional<model::Roster> Sightings::next_roster(const model::Cluster& cluste
              .unit = member.notes.unit};
   }
   for (auto& [name, entry] : next.entries) {
+    const auto seen = seen_.find(name);
+    if (entry.state == EntryState::kLost && seen != seen_.end() &&
+        seen->second.at >= entry.last_seen + kLeastCorrection)
+      entry.last_seen = seen->second.at;
     if (entry.state != EntryState::kPresent) continue;
-    if (seen_.contains(name)) entry.last_seen = std::max(entry.last_seen, seen_.at(name).at);
+    if (seen != seen_.end()) entry.last_seen = std::max(entry.last_seen, seen->second.at);
     if (!cluster.members.contains(name)) entry.state = EntryState::kLost;
   }
   forget_oldest(next);

@@ -197,7 +197,15 @@ std::string behind_text(const Facts& facts, const MemberFacts& member, const Jud
   return found != judgement.candidates.end() && found->loss_bytes ? checks::bytes_text(*found->loss_bytes) : "?";
 }
 
-std::string lost_note(const checks::LostMember& member, model::WallTime now) {
+// Until an agent has put the loss on record, the time is that of the roster's last renewal: up to ten minutes too early.
+bool is_loss_unrecorded(const Facts& facts, const std::string& name) {
+  const auto entry = facts.cluster.roster.entries.find(model::MemberName(name));
+  return entry != facts.cluster.roster.entries.end() && entry->second.state == model::RosterEntry::State::kPresent;
+}
+
+std::string lost_note(const checks::LostMember& member, const Facts& facts) {
+  const model::WallTime now = facts.at;
+  if (is_loss_unrecorded(facts, member.name)) return last_seen_text(member) + " or later";
   if (!member.last_seen || *member.last_seen > now) return last_seen_text(member);
   return fmt::format("{} ({} ago)", last_seen_text(member), duration_text(std::chrono::duration_cast<std::chrono::seconds>(now - *member.last_seen)));
 }
@@ -207,7 +215,7 @@ std::string member_rows(const Facts& facts, const Judgement& judgement) {
   for (const auto& member : facts.members) rows.push_back({member.name, role_text(facts, member), state_text(member), behind_text(facts, member, judgement), notes_of(member, judgement)});
   for (const auto& member : facts.lost) {
     const auto stray = std::ranges::find(facts.strays, member.name, &MemberFacts::name);
-    if (stray == facts.strays.end()) rows.push_back({member.name, "-", "lost", "?", lost_note(member, facts.at)});
+    if (stray == facts.strays.end()) rows.push_back({member.name, "-", "lost", "?", lost_note(member, facts)});
     else rows.push_back({member.name, stray->live.runs_as_primary() ? "primary" : "-", "lost", "?", "answers, outside of this store: PostgreSQL is " + stray->live.state});
   }
   for (const auto& name : facts.held) rows.push_back({name, "-", "held", "-", operation_of(facts).kind.empty() ? "by an operation that has ended" : "by " + operation_of(facts).kind});
@@ -285,7 +293,7 @@ json::object member_json(const Facts& facts, const MemberFacts& member, const Ju
 json::object lost_member_json(const Facts& facts, const checks::LostMember& lost, const Judgement& judgement) {
   json::object row = member_json(facts, {.name = lost.name, .view = {.state = "lost", .address = lost.address}}, judgement);
   row["lost"] = true;
-  if (lost.last_seen) row["last_seen"] = model::format_timestamp(*lost.last_seen);
+  if (lost.last_seen && !is_loss_unrecorded(facts, lost.name)) row["last_seen"] = model::format_timestamp(*lost.last_seen);
   return row;
 }
 

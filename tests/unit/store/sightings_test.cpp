@@ -50,6 +50,17 @@ TEST_F(Roster, ALostMemberKeepsItsTimeUntilItIsBack) {
   EXPECT_EQ(entry(), model::RosterEntry{.last_seen = now});
 }
 
+TEST_F(Roster, WhoSawAMemberGoCorrectsOneThatWasAwayItself) {
+  writes_after(3min);
+  const auto last_seen = now;
+  sightings.interrupt();
+  cluster.members.erase(b);
+  entry().state = RosterState::kLost;  // by the other, with the time that was on record
+  EXPECT_TRUE(writes_after(20s));
+  EXPECT_EQ(entry().last_seen, last_seen);
+  EXPECT_FALSE(writes_after(1s));
+}
+
 TEST_F(Roster, AKeyThatOutlivedAPowerCutIsNoSighting) {
   const auto before = now;
   sightings.interrupt();
