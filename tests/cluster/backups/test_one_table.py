@@ -77,7 +77,8 @@ class Shop(DayTwo):
 def shop(build):
     """Its WAL files are small, for each search reads them all."""
     with Shop(build, size=1, newer_pgbackrest=IS_NEWER_THAN_15, postgresql={"parameters": {"wal_level": "logical"}}) as herd:
-        herd.nodes[0].extra["bootstrap"] = {"initdb": [{"encoding": "UTF8"}, {"wal-segsize": "1"}, "data-checksums"]}
+        [node] = herd.nodes
+        node.extra["bootstrap"] = {"initdb": [*node.settings()["bootstrap"]["initdb"], {"wal-segsize": "1"}]}
         herd.start()
         herd.sql(PARTITIONED.format("orders", 3000), "CREATE DATABASE other", "CREATE ROLE clerk; CREATE ROLE reader; CREATE ROLE intern")
         herd.do("backup", "setup", "--repo", herd.repository, "--force", timeout=300)
