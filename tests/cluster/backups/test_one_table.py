@@ -120,7 +120,9 @@ def test_one_that_was_dropped_and_made_again_comes_beside_the_living_one(shop):
     rows = shop.fill("again")
     shop.sql("DROP TABLE again")
     living = shop.fill("again", 5)
-    shop.restore("again")
+    untouched = (other_disk := system.owned_directory(shop.work / "disk")).stat().st_mtime_ns
+    shop.restore("again", "--since", "-1h", "--beside", other_disk)
+    assert other_disk.stat().st_mtime_ns > untouched and not any(other_disk.iterdir())
     assert (shop.digest("again_restored"), shop.digest("again")) == (rows, living)
     shop.sql("INSERT INTO again_restored DEFAULT VALUES")
     assert shop.sql("SELECT nextval('again_id_seq')") == [(6,)]
