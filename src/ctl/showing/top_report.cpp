@@ -88,7 +88,7 @@ class TopPage {
  public:
   explicit TopPage(const Screen& screen) : screen_(screen) {}
 
-  void line(const std::string& text) { copyable(std::string(fitted(model::on_one_line(text), screen_.width))); }
+  void line(const std::string& text) { copyable(fitted(model::on_one_line(text), screen_.width)); }
   // It is not cut, and takes as many rows as it needs.
   void copyable(const std::string& text) {
     const std::string visible = model::on_one_line(text);
@@ -105,7 +105,7 @@ class TopPage {
     std::vector<std::size_t> widths(rows.front().size());
     for (CellsOfRow& row : rows) {
       for (std::size_t i = 0; i + 1 < row.size(); ++i) {
-        row[i] = std::string(fitted(model::on_one_line(row[i]), screen_.width / 3));
+        row[i] = fitted(model::on_one_line(row[i]), screen_.width / 3);
         widths[i] = std::max(widths[i], text_width(row[i]));
       }
     }
@@ -120,8 +120,9 @@ class TopPage {
   const std::string& text() const { return text_; }
 
  private:
-  static std::string_view fitted(std::string_view text, std::size_t width) {
-    return width == 0 ? text : cut(text, width);
+  // The mark tells 10.0.0.1 from what is left of 10.0.0.12.
+  static std::string fitted(const std::string& text, std::size_t width) {
+    return width == 0 || text_width(text) <= width ? text : std::string(cut(text, width - 1)) + '~';
   }
 
   const Screen& screen_;

@@ -265,6 +265,7 @@ def test_in_a_terminal_it_refreshes_and_fits(herd, sessions):
             top.send_signal(signal.SIGINT)
     lines = printed.decode().split("\x1b[2J\x1b[H")[2].splitlines()
     assert len(lines) == 11 and max(map(len, lines)) == 80 and "CONNECTIONS" in lines[1]
+    assert any(line.startswith("    BEGIN; SELECT 'long") and line.endswith("~") for line in lines)
 
 
 def test_the_metrics_tell_of_connections_transactions_and_disks(herd, sessions):

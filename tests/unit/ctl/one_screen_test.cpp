@@ -22,6 +22,7 @@ TEST(OneScreen, OfManySlotsStatusNamesTheWorst) {
   Facts facts = sample::healthy();
   checks::Answered& primary = sample::member(facts, "pg-a").live;
   std::vector<model::PhysicalOrLogicalSlot> slots;
+  slots.reserve(40);
   for (std::uint64_t i = 0; i < 40; ++i) {
     slots.push_back({.name = fmt::format("feed_{:02}", i),
                      .logical = true,
