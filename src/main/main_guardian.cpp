@@ -1,12 +1,13 @@
 // matriarch-guardian --job FD [--inherit PAGE LISTENER CONNECTION...]
 // matriarch-guardian --understands N
-// matriarch-guardian --copy-log FILE
+// matriarch-guardian --copy-log FILE [DIRECTORY BYTES]
 //
 // Started by `matriarch FILE`, which passes the job in a memfd; nobody types this.
 #include <fcntl.h>
 
 #include <cstdio>
 #include <iterator>
+#include <limits>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,7 +33,8 @@ constexpr std::string_view kHelp =
     "  --job FD                        descriptor of a file that holds the job\n"
     "  --inherit PAGE LISTENER FD...   descriptors of the guardian that this process was before; FD+ wants news\n"
     "  --understands N                 exit code 0 if this program can take over from a guardian of generation N\n"
-    "  --copy-log FILE                 copy PostgreSQL's log from stdin to stderr, and keep its end in the file\n";
+    "  --copy-log FILE                 copy PostgreSQL's log from stdin to stderr, and keep its end in the file\n"
+    "  --copy-log FILE DIRECTORY BYTES the same into files of that total size, in place of stderr\n";
 
 int fail(int code, const std::string& why) {
   std::fprintf(stderr, "guardian: %s\n", why.c_str());
@@ -86,6 +88,12 @@ int supervise(std::string_view job_fd, std::optional<guardian::Inheritance> inhe
   return os::exit_code_of_service((*started)->run());
 }
 
+int copy_log_to_files(std::string_view file, std::string_view directory, std::string_view size) {
+  const auto bytes = guardian::parse_number({.key = "the size", .value = size}, 1, std::numeric_limits<std::int64_t>::max());
+  if (!bytes) return fail(kUsage, bytes.error());
+  os::copy_log_to_files(std::string(file), {.directory = std::string(directory), .most_bytes = static_cast<std::uint64_t>(*bytes)});
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -94,6 +102,7 @@ int main(int argc, char** argv) {
     return arguments[1] == std::to_string(guardian::kUnderstands) ? 0 : 1;
   }
   if (arguments.size() == 2 && arguments[0] == "--copy-log") return os::copy_log(std::string(arguments[1]));
+  if (arguments.size() == 4 && arguments[0] == "--copy-log") return copy_log_to_files(arguments[1], arguments[2], arguments[3]);
   if (arguments.size() == 2 && arguments[0] == "--job") return supervise(arguments[1], std::nullopt);
   if (arguments.size() > 3 && arguments[0] == "--job" && arguments[2] == "--inherit") {
     auto inherited = parse_inheritance({arguments.begin() + 3, arguments.end()});

@@ -13,9 +13,11 @@
 #include <cstdio>
 #include <cstring>
 #include <string_view>
+#include <thread>
 
 #include "system/fd.hpp"
 #include "system/file.hpp"
+#include "system/log_lines.hpp"
 
 namespace matriarch::system {
 namespace {
@@ -33,13 +35,21 @@ struct Ring {
   }
 };
 
-// A new file each time: whoever copies for an earlier server goes on with its own.
-Ring* make_ring(const std::string& file) {
+// A new file each time: whoever copies for an earlier server goes on with its own. Null: it has said why not.
+template <typename T>
+T* map_new_file(const std::string& file) {
   (void)::unlink(file.c_str());  // fails when there is none
   const Fd fd(::open(file.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (!fd || ::posix_fallocate(fd.get(), 0, sizeof(Ring)) != 0) return nullptr;  // or a full disk would be SIGBUS
-  void* const place = ::mmap(nullptr, sizeof(Ring), PROT_READ | PROT_WRITE, MAP_SHARED, fd.get(), 0);
-  return place == MAP_FAILED ? nullptr : static_cast<Ring*>(place);
+  if (fd) errno = ::posix_fallocate(fd.get(), 0, sizeof(T));  // or a full disk would be SIGBUS
+  void* const place =
+      errno == 0 ? ::mmap(nullptr, sizeof(T), PROT_READ | PROT_WRITE, MAP_SHARED, fd.get(), 0) : MAP_FAILED;
+  if (place != MAP_FAILED) return static_cast<T*>(place);
+  std::fprintf(stderr, "cannot keep %s: %s\n", file.c_str(), std::strerror(errno));
+  return nullptr;
+}
+
+std::string tally_beside(const std::string& file) {
+  return file + ".tally";
 }
 
 void write_all(std::string_view bytes) {
@@ -51,23 +61,53 @@ void write_all(std::string_view bytes) {
   }
 }
 
-}  // namespace
-
-int copy_log(const std::string& file) {
+template <typename Take>
+void copy_input(const std::string& file, Take take) {
   // What it copies for decides when it ends, and that one's last words count.
-  for (const int number : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGPIPE}) (void)std::signal(number, SIG_IGN);
-  Ring* const ring = make_ring(file);
-  if (ring == nullptr)
-    std::fprintf(stderr, "cannot keep the end of the log in %s: %s\n", file.c_str(), std::strerror(errno));
+  for (const int number : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGPIPE, SIGXFSZ}) (void)std::signal(number, SIG_IGN);
+  // Long messages of several processes get mixed when the pipe is full. The system may refuse a larger one.
+  (void)::fcntl(STDIN_FILENO, F_SETPIPE_SZ, 1 << 20);
+  Ring* const ring = map_new_file<Ring>(file);
   std::array<char, 16'384> buffer;
   while (true) {
     const ssize_t size = ::read(STDIN_FILENO, buffer.data(), buffer.size());
     if (size < 0 && errno == EINTR) continue;
-    if (size <= 0) return 0;
+    if (size <= 0) return;
     const std::string_view bytes(buffer.data(), static_cast<std::size_t>(size));
     if (ring != nullptr) ring->keep(bytes);
-    write_all(bytes);
+    take(bytes);
   }
+}
+
+}  // namespace
+
+int copy_log(const std::string& file) {
+  (void)::unlink(tally_beside(file).c_str());  // fails when there is none
+  copy_input(file, write_all);
+  return 0;
+}
+
+void copy_log_to_files(const std::string& file, const LogPlace& place) {
+  const LogTally earlier = read_log_tally(file).value_or(LogTally());
+  LogTally unseen;
+  auto* const mapped = map_new_file<LogTally>(tally_beside(file));
+  LogSpool spool(place, mapped != nullptr ? *mapped : unseen, earlier);
+  std::thread([&spool] { spool.write_for_ever(); }).detach();
+  LogStamper stamper;
+  const auto now = [] { return log_stamp(std::chrono::system_clock::now()); };
+  copy_input(file, [&](std::string_view bytes) { spool.add(stamper.take(bytes, now())); });
+  spool.add(stamper.finish(now()));
+  spool.drain(std::chrono::seconds(5));
+  ::_exit(0);
+}
+
+std::optional<LogTally> read_log_tally(const std::string& file) {
+  const auto content = read_file(tally_beside(file), sizeof(LogTally));
+  if (!content || content->size() != sizeof(LogTally)) return std::nullopt;
+  LogTally tally;
+  content->copy(reinterpret_cast<char*>(&tally), sizeof tally);
+  tally.directory.back() = '\0';
+  return tally;
 }
 
 SystemResult<std::string> read_end_of_log(const std::string& file) {

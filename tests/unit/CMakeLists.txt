@@ -1,4 +1,4 @@
-matriarch_unit_test(system    LIBRARIES matriarch_system)
+matriarch_unit_test(system    LIBRARIES matriarch_system rapidcheck)
 matriarch_unit_test(model     LIBRARIES matriarch_modules rapidcheck)
 matriarch_unit_test(rules     LIBRARIES matriarch_modules rapidcheck)
 set_source_files_properties(rules/describe_test.cpp PROPERTIES COMPILE_DEFINITIONS MATRIARCH_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
