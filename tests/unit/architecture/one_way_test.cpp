@@ -28,9 +28,9 @@ const std::vector<Way> kWays{
     {"Waiting", R"((this_thread::|(context|client)_?\.)sleep_for\(|\b(usleep|nanosleep)\()", "context.sleep_for(1s);",
      ".*",
      "system/wait|"
-     "ctl/(commands/events|showing/watch)|routers/follower|"   // loops without an end
-     "operations/steps/(backup/pgbackrest|restore/recovery)|"  // a pause before another attempt
-     "pod/follower|"                                           // for a reload, of which nothing tells
+     "ctl/(commands/(events|logs)|showing/watch)|routers/follower|"  // loops without an end
+     "operations/steps/(backup/pgbackrest|restore/recovery)|"        // a pause before another attempt
+     "pod/follower|"                                                 // for a reload, of which nothing tells
      "runtime/(guarded_postmaster|journal)|system/interface_address"},
     {"BlockingOnACoroutine", R"(\.run_one\(\))", "while (!result) io.run_one();", ".*",
      "net/blocking|"
@@ -65,7 +65,7 @@ const std::vector<Way> kWays{
      "model/patroni_words|net/(assertion|renewed_tls)|consensus/raft/link|"
      // of PostgreSQL, its tools and its processes' titles:
      "postgres/formats/.*|postgres/process/(server_log|backends)|postgres/repair/(clone|rewind|transfer)|"
-     "postgres/rehearsal/logins|node/examination/start_trial|guardian/marks|system/command|"
+     "model/log_redaction|postgres/rehearsal/logins|node/examination/start_trial|guardian/marks|system/command|"
      "operations/steps/(server/server_steps|upgrade/(upgrade_check|pg_upgrade)|import/definitions|restore/"
      "recover(y|ed))|"
      "operations/steps/backup/archived_(wal|line)|operations/model/operation|"

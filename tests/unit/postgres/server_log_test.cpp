@@ -59,6 +59,11 @@ TEST(ServerLog, OldTroublesAndTextsOfClientsAreNone) {
             "");
 }
 
+TEST(ServerLog, NoLineOfAStatementIsAReason) {
+  EXPECT_EQ(complaint_in("LOG:  duration: 1200 ms  statement: SELECT '\n\tFATAL:  secret'\nQUERY:  'FATAL:  secret'\n"),
+            "");
+}
+
 TEST(ServerLog, VerboseTranslatedAndNewerMessagesAreRead) {
   EXPECT_EQ(complaint_in("[7] FATALE:  53100: spazio esaurito\n[7] POSIZIONE:  f, x.c:1\n[8] FATALE:  57P03: in "
                          "avvio\n[8] DETTAGLI:  non ancora\n"),

@@ -1,0 +1,78 @@
+#include "model/log_redaction.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <initializer_list>
+
+#include "model/log_messages.hpp"
+#include "model/text.hpp"
+
+namespace matriarch::model {
+namespace {
+
+constexpr std::string_view kLeftOut = "[left out]";
+
+std::string up_to_any(std::string_view text, std::initializer_list<std::string_view> marks) {
+  std::size_t end = text.size();
+  for (const std::string_view mark : marks) end = std::min(end, text.find(mark));
+  return fmt::format("{}{}", text.substr(0, end), end < text.size() ? kLeftOut : "");
+}
+
+bool ends_a_process(const LogMessage& message) {
+  return message.label == "FATAL" || message.label == "PANIC";
+}
+
+std::string harmless_text(const LogMessage& message) {
+  if (ends_a_process(message)) return message.text;
+  if (message.label == "ERROR") return up_to_any(message.text, {"\"", "'", "»", "«", "„", "“", "\n"});
+  const bool is_of_session = message.prefix.contains('@');
+  if (is_of_session || (message.label != "LOG" && message.label != "WARNING")) return std::string(kLeftOut);
+  // The prefix may not tell a session. In every language, two blanks follow the duration of a slow statement.
+  return up_to_any(message.text, {"  ", "statement: ", "execute ", "AUDIT: ", "\n"});
+}
+
+std::string line_of(const LogMessage& message, std::string_view label, std::string_view text) {
+  return fmt::format("{}{}:  {}\n", message.prefix, label, text);
+}
+
+std::string without_statements(const std::vector<LogMessage>& messages) {
+  std::string kept;
+  for (const LogMessage& message : messages) {
+    kept += line_of(message, message.label, harmless_text(message));
+    if (!ends_a_process(message)) continue;
+    if (!message.detail.empty()) kept += line_of(message, "DETAIL", message.detail);
+    if (!message.hint.empty()) kept += line_of(message, "HINT", message.hint);
+  }
+  return kept;
+}
+
+}  // namespace
+
+std::string stderr_without_statements(std::string_view log) {
+  std::string kept;
+  bool follows_an_end = false;
+  for (const std::string_view line : split(log, '\n')) {
+    if (line.empty() || line.starts_with('\t')) continue;
+    const LogMessage message = message_of_line(line);
+    // A label that is not known; or a continued line behind the journal's prefix, where its tab may be blanks.
+    if (message.label.empty() || message.prefix.contains(":  ") || message.prefix.contains('\t')) {
+      kept += up_to_any(line, {":  ", "\t"}) + "\n";
+      continue;
+    }
+    const bool explains_an_end = follows_an_end && (message.label == "DETAIL" || message.label == "HINT");
+    kept += line_of(message, message.label, explains_an_end ? message.text : harmless_text(message));
+    follows_an_end = explains_an_end || ends_a_process(message);
+  }
+  return kept;
+}
+
+std::string csvlog_without_statements(std::string_view log) {
+  return without_statements(messages_in_csvlog(log));
+}
+
+std::string jsonlog_without_statements(std::string_view log) {
+  return without_statements(messages_in_jsonlog(log));
+}
+
+}  // namespace matriarch::model

@@ -1,0 +1,46 @@
+// What a report may have of PostgreSQL's log.
+#include "model/log_redaction.hpp"
+
+#include <gmock/gmock.h>
+#include <rapidcheck.h>
+#include <rapidcheck/gtest.h>
+
+namespace matriarch::model {
+namespace {
+
+TEST(LogRedaction, KeepsWhatTheServerSaysOfItself) {
+  const std::string log =
+      "[7] LOG:  checkpoint starting: time\n[7] FATAL:  no \"room\"\n[7] DETAIL:  At all.\n[7] HINT:  Make some.\n"
+      "host matriarch[3]: INFO: promoted\n";
+  EXPECT_EQ(stderr_without_statements(log), log);
+}
+
+TEST(LogRedaction, LeavesOutStatementsAndValuesWhateverThePrefix) {
+  for (const char* line : {"LOG:  duration: 1200.1 ms  statement: secret", "LOG:  Dauer: 1200.1 ms  Anweisung: secret",
+                           "LOG:  statement: secret", "LOG:  execute <unnamed>: secret", "STATEMENT:  secret",
+                           "DETAIL:  Failed process was running: secret", "ERROR:  syntax error at or near \"secret\"",
+                           "CONTEXT:  COPY t, line 1: secret", "ANFRAGE:  SELECT 'FATAL:  secret'",
+                           "app@shop LOG:  secret", "app@shop WARNING:  secret", "matriarch[3]:         secret"}) {
+    EXPECT_THAT(stderr_without_statements(std::string("[7] ") + line),
+                testing::AllOf(testing::Not(testing::HasSubstr("secret")), testing::EndsWith("[left out]\n")));
+  }
+}
+
+TEST(LogRedaction, TakesOnlyTheMessageOfARecord) {
+  EXPECT_EQ(csvlog_without_statements("2030-03-04 10:00:00.123 UTC,app,shop,7,,1.7,1,,,,0,ERROR,23505,"
+                                      "\"duplicate key \"\"k\"\"\",secret,,,,,secret\n"),
+            "2030-03-04 10:00:00.123 UTC [7] app@shop ERROR:  duplicate key [left out]\n");
+  EXPECT_EQ(jsonlog_without_statements(
+                R"({"timestamp":"T","pid":7,"error_severity":"FATAL","message":"no room","statement":"secret"})"),
+            "T [7] FATAL:  no room\n");
+}
+
+RC_GTEST_PROP(LogRedaction, NoStatementCanPassForAMessage, ()) {
+  std::string log = *rc::gen::element<std::string>("[7] LOG:  duration: 1.0 ms  statement: ", "[7] STATEMENT:  ");
+  const auto part = rc::gen::element<std::string>("\n\t", "FATAL:  ", "LOG:  ", "HINT:  ", "secret", " ", "\"");
+  for (const std::string& one : *rc::gen::container<std::vector<std::string>>(part)) log += one;
+  RC_ASSERT(!stderr_without_statements(log).contains("secret"));
+}
+
+}  // namespace
+}  // namespace matriarch::model
