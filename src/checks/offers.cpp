@@ -3,8 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <span>
 
 #include "model/derived_parameters.hpp"
+#include "model/server_log.hpp"
+#include "model/shell_word.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -15,6 +19,26 @@ std::string without_sizes_of_initdb(const model::DynamicSettings& dynamic) {
   for (const std::string& name : model::sizes_of_initdb_in(dynamic.document))
     options += fmt::format(" -p {}=null", name);
   return options;
+}
+
+// What the configuration names stays.
+std::string options_for(std::span<const model::UsualParameter> parameters, const model::DynamicSettings& dynamic,
+                        std::int64_t server_version) {
+  std::string options;
+  for (const auto& [name, value, from_major_version] : parameters) {
+    if (server_version / 10000 >= from_major_version &&
+        !dynamic.has_setting(std::string("postgresql.parameters.") + name))
+      options += " -p " + model::shell_word(fmt::format("{}={}", name, value));
+  }
+  return options;
+}
+
+// A site that has chosen where its log goes keeps that, and so do the Pods of the chart.
+bool may_log_into_files(const model::DynamicSettings& dynamic) {
+  return std::ranges::none_of(
+      std::array{"matriarch.server_log_size", "matriarch.values", "postgresql.parameters.logging_collector",
+                 "postgresql.parameters.log_destination"},
+      [&](const char* key) { return dynamic.has_setting(key); });
 }
 
 }  // namespace
@@ -43,6 +67,18 @@ std::vector<Offer> offers_for(const Facts& facts, std::string_view program) {
                       "(/usr/share/doc/matriarch/reference/sizing.md)",
                       fmt::format("{0} edit-config -s matriarch.derive_parameters=true{1} && {0} rolling-restart",
                                   program, without_sizes_of_initdb(dynamic))});
+  const std::int64_t version = facts.leader()->live.server_version;
+  if (may_log_into_files(dynamic))
+    offers.push_back(
+        {"log_files",
+         "PostgreSQL's log in rotated files, with lock waits and slow statements (/usr/share/doc/matriarch/logs.md)",
+         fmt::format("{0} edit-config -s matriarch.server_log_size={1}{2} && {0} rolling-restart", program,
+                     model::kUsualServerLogSize, options_for(model::kLogParameters, dynamic, version))});
+  if (!dynamic.has_setting("matriarch.dead_client_after"))
+    offers.push_back(
+        {"dead_clients", "a dead client's transaction ends within a minute (/usr/share/doc/matriarch/connecting.md)",
+         fmt::format("{} edit-config -s matriarch.dead_client_after={}{}", program, model::kUsualDeadClientAfter,
+                     options_for(model::kDeadClientParameters, dynamic, version))});
   if (facts.members.size() >= 3 && !facts.store_members && facts.store_kind != "embedded" &&
       facts.store_kind != "kubernetes")
     offers.push_back({"embedded_store", "no store to run beside the cluster (/usr/share/doc/matriarch/store-move.md)",

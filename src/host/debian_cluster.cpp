@@ -227,7 +227,11 @@ Result<void> set_aside(const DebianCluster& cluster, const std::string& name) {
   for (const auto& [from, to] : {std::pair(cluster.directory, directory), std::pair(cluster.data_dir, data_dir)}) {
     if (auto moved = run({"mv", "--no-target-directory", from, to}); !moved) return moved;
   }
-  return {};
+  // Under its old name, it would be taken for the log of the node's server.
+  const auto log_of = [&](const std::string& one) {
+    return fmt::format("/var/log/postgresql/postgresql-{}-{}.log", cluster.version, one);
+  };
+  return move_file(log_of(cluster.name), log_of(name));
 }
 
 Result<void> take_server(const DebianCluster& cluster) {

@@ -75,6 +75,12 @@ Result<void> prepare_data_directory(const std::string& path) {
   return give_to_service(path);
 }
 
+Result<void> prepare_log_directory(const std::string& path) {
+  if (std::error_code error; fs::exists(fs::symlink_status(path, error))) return {};
+  const auto made = system::make_private_directory(path);
+  return made ? give_to_service(path) : std::unexpected(made.error().message());
+}
+
 std::optional<std::string> data_directory_is_unusable(const std::string& directory) {
   const std::string place = nearest_existing(fs::absolute(directory));
   struct stat found{};

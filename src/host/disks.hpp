@@ -21,6 +21,8 @@ Result<void> check_data_directory(const std::string& path);
 // Makes the empty directory, and gives it to the service: a new disk, and what lies above it, often belongs to root.
 // REQUIRES: the path is absolute.
 Result<void> prepare_data_directory(const std::string& path);
+// For the service's user alone. One that exists stays as it is.
+Result<void> prepare_log_directory(const std::string& path);
 // For `doctor`: why this user could not run PostgreSQL there.
 std::optional<std::string> data_directory_is_unusable(const std::string& directory);
 

@@ -33,6 +33,7 @@
 #include "node/requests/activity.hpp"
 #include "node/requests/admission.hpp"
 #include "node/requests/inquiries.hpp"
+#include "node/requests/log_reader.hpp"
 #include "node/requests/logins.hpp"
 #include "node/requests/node_history.hpp"
 #include "node/requests/own_commands.hpp"
@@ -227,7 +228,9 @@ class AgentProgram {
                       .admission = {.invite = [this] { return admission_.invite(); },
                                     .admit = [this](boost::json::object guest) { return admission_.admit(std::move(guest)); }},
                       .read_peers = std::bind_front(&peers::HttpPeers::read_all, api_peers_.get()),
-                      .run_command = own_commands(configuration_.source())};
+                      .run_command = own_commands(configuration_.source()),
+                      .logs = [this](net::HttpRequest request) { return log_reader_.answer(std::move(request)); },
+                      .log_lines_dropped = [this] { return log_reader_.lines_dropped(); }};
     api_ = std::make_unique<rest::Api>(api_loop_.executor(), std::move(world), settings_);
     rest::Handover handover{.inherited = system::inherit_listeners(), .keep = std::bind_front(&runtime::KeptListeners::keep, &kept_listeners_)};
     auto opened = api_->start(run_directory_ + "/api.sock", std::move(handover));
@@ -382,8 +385,9 @@ class AgentProgram {
   postgres::ServerLog server_log() const {
     const std::string program = host::guardian_program();
     if (program.empty()) return {};
-    return {{program, "--copy-log"}, guardian::marked_environment({}, guardian::Ward::kPostgres, run_directory_), run_directory_ + "/postgres.log"};
+    return {{program, "--copy-log"}, guardian::marked_environment({}, guardian::Ward::kPostgres, run_directory_), end_of_server_log()};
   }
+  std::string end_of_server_log() const { return run_directory_ + "/postgres.log"; }
 
   int run_loops() {
     auto warn = [this](std::string text) { journal_.log(Level::kWarning, std::move(text)); };
@@ -554,6 +558,7 @@ class AgentProgram {
   std::optional<store::Registrar> registrar_;
   std::optional<store::HarmRecorder> harm_recorder_;
   Inquiries inquiries_{api_loop_.executor(), board_, configuration_.source(), run_directory_};
+  LogReader log_reader_{end_of_server_log(), board_, settings_};
   Admission admission_{{.executor = api_loop_.executor(), .board = board_, .journal = journal_, .wall_now = [this] { return main_clock_.wall_now(); },
                         .source = configuration_.source(), .run_directory = run_directory_}};
   std::unique_ptr<peers::HttpPeers> peers_, api_peers_;

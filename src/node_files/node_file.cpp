@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <openssl/rand.h>
 
+#include <algorithm>
 #include <array>
 
 #include "host/node_service.hpp"
@@ -10,6 +11,7 @@
 #include "model/host_port.hpp"
 #include "model/json_fields.hpp"
 #include "model/letter_case.hpp"
+#include "model/server_log.hpp"
 #include "settings/address.hpp"
 
 namespace matriarch::node_files {
@@ -146,7 +148,8 @@ json::object first_node(const std::string& cluster, const Place& place, const Pa
           {"name", place.name},
           {"restapi", std::move(api)},
           {"embedded", embedded_section(cluster, place, files)},
-          {"matriarch", json::object{{"authority_keyfile", files.authority_key}}},
+          {"matriarch", json::object{{"authority_keyfile", files.authority_key},
+                                     {"server_log_dir", "/var/log/postgresql/" + cluster}}},
           {"bootstrap", bootstrap_section(pace)},
           {"postgresql", postgresql_section(cluster, place, passwords, files)},
           // Only one process can open the device, and the other cluster may require it.
@@ -193,6 +196,19 @@ void derive_parameters(json::object& configuration, int cores) {
   auto& dynamic = configuration.at("bootstrap").at("dcs");
   dynamic.at("matriarch").as_object()["derive_parameters"] = true;
   if (cores > 4) dynamic.at("postgresql").at("parameters").as_object()["max_worker_processes"] = cores + 4;
+}
+
+void log_and_watch_clients(json::object& configuration, int major_version) {
+  auto& dynamic = configuration.at("bootstrap").at("dcs");
+  dynamic.at("matriarch")
+      .as_object()
+      .insert({{"server_log_size", model::kUsualServerLogSize}, {"dead_client_after", model::kUsualDeadClientAfter}});
+  const auto set = [&](const model::UsualParameter& parameter) {
+    if (major_version >= parameter.from_major_version)
+      dynamic.at("postgresql").at("parameters").as_object()[parameter.name] = parameter.value;
+  };
+  std::ranges::for_each(model::kLogParameters, set);
+  std::ranges::for_each(model::kDeadClientParameters, set);
 }
 
 void listen_on_kind_of(const std::string& address, json::object& configuration) {

@@ -53,6 +53,8 @@ void set_memory(boost::json::object& configuration, const Place& place);
 // Each member of a new cluster fits its parameters to its host. All have the same max_worker_processes, which leaves
 // the first one's `cores` to queries, and four to replication and extensions.
 void derive_parameters(boost::json::object& configuration, int cores);
+// What model/server_log.hpp has, for a new server of that version.
+void log_and_watch_clients(boost::json::object& configuration, int major_version);
 // Whatever listens on all IPv4 addresses does so on IPv6 too, if `address` is of that kind.
 void listen_on_kind_of(const std::string& address, boost::json::object& configuration);
 // Those that it names to listen on.

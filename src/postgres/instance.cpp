@@ -13,6 +13,7 @@
 #include "postgres/files/site_files.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/server_parameters.hpp"
+#include "postgres/health/dead_clients.hpp"
 #include "postgres/health/disk.hpp"
 #include "postgres/health/observe.hpp"
 #include "postgres/health/refresh.hpp"
@@ -172,7 +173,9 @@ asio::awaitable<void> reload_in_background(Shared site) {
 
 Instance::Instance(asio::any_io_executor executor, std::shared_ptr<const model::Settings> settings, ports::Journal& journal, PostmasterLauncher& launcher,
                    ServerLog log)
-    : site_(std::make_shared<Site>(executor, std::move(settings), journal, launcher, std::move(log))) {}
+    : site_(std::make_shared<Site>(executor, std::move(settings), journal, launcher, std::move(log))) {
+  watch_for_dead_clients(site_);
+}
 
 Instance::~Instance() {
   site_->closed = true;
@@ -199,7 +202,9 @@ void Instance::apply_settings(std::shared_ptr<const model::Settings> settings) {
                        settings->dynamic.slot_wal_budget != site_->settings->dynamic.slot_wal_budget ||
                        settings->dynamic.derive_parameters != site_->settings->dynamic.derive_parameters || settings->memory != site_->settings->memory ||
                        settings->dynamic.pause != site_->settings->dynamic.pause;
+  const bool has_other_patience = settings->dynamic.dead_client_after != site_->settings->dynamic.dead_client_after;
   site_->settings = std::move(settings);
+  if (has_other_patience) watch_for_dead_clients(site_);
   if (!differs || !site_->is_running()) return;
   site_->session.change_login(local_conninfo(*site_->settings, site_->postmaster.file, "heartbeat"));
   asio::co_spawn(site_->executor, reload_in_background(site_), asio::detached);

@@ -320,6 +320,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kMetrics && world_.store_disk) counters_.store_disk = co_await world_.store_disk();
     if (routed.route == Route::kMetrics) counters_.status = co_await check_results_->latest();
     if (routed.route == Route::kMetrics) count_certificates();
+    if (routed.route == Route::kMetrics && world_.log_lines_dropped) counters_.log_lines_dropped = world_.log_lines_dropped();
     if (routed.route == Route::kMetrics && world_.events_after) counters_.failovers.take(world_.events_after(counters_.failovers.seen()));
     if (routed.route == Route::kHealth || routed.route == Route::kHealthStatus || routed.route == Route::kReadiness) co_await wait_for_first_look();
     OwnStore store = OwnStore::kNone;
@@ -405,6 +406,8 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     const bool sees_secrets = co_await is_admin(request, peer);
     if (action == Route::kInvite && !sees_secrets) co_return text(403, "a token gets a new node all passwords, so it is only for an admin with a login: set restapi.authentication");
     if (action == Route::kInvite) co_return co_await world_.admission.invite();
+    if (action == Route::kLogs && !sees_secrets) co_return text(403, "the log holds users' data, so it is only for an admin with a login: set restapi.authentication");
+    if (action == Route::kLogs && world_.logs) co_return co_await world_.logs(std::move(request));
     if (action == Route::kCommand) co_return co_await run_command(std::move(request), std::move(peer));
     const std::string author = model::author_of(event_of({}, request, peer));
     if (world_.steps && (action == Route::kStep || action == Route::kLookAtStep)) co_return co_await world_.steps(std::move(request), author);
@@ -457,6 +460,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (is_refused && gate_.rules().only_members) resolve_after_refusal();
     if (!routed.is_unsafe || routed.route == Route::kPostFailsafe || tells_itself) return;
     if ((routed.route == Route::kLookAtLogins || routed.route == Route::kLookAtStep) && !is_refused) return;
+    if (routed.route == Route::kLogs && !is_refused) return;
     if (routed.route == Route::kStep && answer.shape == Answer::Shape::kStatusOnly) return;  // routine
     details["status"] = answer.status;
     if (answer.shape == Answer::Shape::kNormal && answer.content_type == "text/html") details["answer"] = answer.body;

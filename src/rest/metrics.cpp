@@ -203,6 +203,9 @@ void add_own(const Reading& reading, const NodeStatus& status, const ApiCounters
   if (counters.store_certificate_end) {
     page.add("matriarch_store_certificate_seconds_left", "gauge", "Time until this node's certificate for the store, or its authority, ends.", left(*counters.store_certificate_end));
   }
+  if (counters.log_lines_dropped) {
+    page.add("matriarch_log_lines_dropped_total", "counter", "Lines of PostgreSQL's log that its disk did not take.", *counters.log_lines_dropped);
+  }
   if (counters.store_disk) {
     page.describe("matriarch_store_fsync_seconds", "gauge", "Time that the disk of the consensus directory took for a write, of the last 1000 at most.");
     const auto sample = [&](double value, const char* quantile) { page.sample(fmt::format("{}", value), fmt::format("quantile=\"{}\"", quantile)); };

@@ -431,6 +431,7 @@ void add_rest_of_node(Keys& keys) {
     {"matriarch.vip.address", "address/prefix", S, "a virtual IP that is on the host of the leader"},
     {"matriarch.vip.interface", "string", S, "its network interface on this host"},
     {"matriarch.history_dir", "path", S, "this node's events and the history of the configuration; not inside PGDATA", {}, {.default_text = "<postgresql.data_dir>.history"}},
+    {"matriarch.server_log_dir", "path", P, "the files of PostgreSQL's log, with matriarch.server_log_size; one directory for each node, not inside PGDATA", path(AT(server_log_dir)), {.default_text = "<postgresql.data_dir>.log"}},
     {"matriarch.run_dir", "path", S, "sockets and state of the running node", path(AT(run_dir)), {.default_text = "/run/matriarch/SCOPE-NAME, else beside PGDATA"}},
   });
 }
@@ -522,6 +523,8 @@ void add_own(Keys& keys) {
     {"matriarch.derive_parameters", "boolean", D, "each member derives memory, WAL, checkpoint and worker settings from its host; what you set wins. shared_buffers needs a restart", flag(AT(dynamic.derive_parameters))},
     {"matriarch.keep_logical_slots", "boolean", D, "the primary drops no logical slot for being idle; status warns of one that is not permanent", flag(AT(dynamic.keep_logical_slots))},
     {"matriarch.slot_wal_budget", "size", D, "the most WAL that a slot may keep before PostgreSQL 13 or later gives it up; status names it at half of that. 0: no limit", megabytes(AT(dynamic.slot_wal_budget))},
+    {"matriarch.server_log_size", "size", D, "PostgreSQL's log goes into rotated files of this total size, at least 16MB; 0: to the service's output. Needs a restart", megabytes(AT(dynamic.server_log_size))},
+    {"matriarch.dead_client_after", "time", D, "a session is ended when its client's host has acknowledged nothing for this long, or up to half as long again; 0: when the kernel gives up", duration(AT(dynamic.dead_client_after), 0ms, 1h)},
     {"matriarch.backup.stanza", "string", D, "this cluster's name in pgBackRest; written by matriarch backup setup", text(AT(dynamic.backup.stanza))},
     {"matriarch.backup.every", "time", D, "between two backups, as in 12h, 1d or 2w; never or 0: only when asked", period(AT(dynamic.backup.every), 59)},
     {"matriarch.backup.full_every", "time", D, "between two full ones; the others are differential", period(AT(dynamic.backup.full_every), 365, false)},

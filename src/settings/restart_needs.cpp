@@ -116,6 +116,10 @@ std::map<std::string, std::string> restart_needs(const boost::json::object& befo
   for (const char* key : {"protect_commits", "derive_parameters"}) {
     if (is_on(before, key) != is_on(after, key)) needs[std::string("matriarch.") + key] = "";
   }
+  const auto log_size = [](const boost::json::object& document) {
+    return model::value_at(model::object_at(document, "matriarch"), "server_log_size");
+  };
+  if (log_size(before) != log_size(after)) needs["matriarch.server_log_size"] = "";
   return needs;
 }
 

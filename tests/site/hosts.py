@@ -17,7 +17,7 @@ from manual import blocks, until
 HERE = Path(__file__).resolve().parent
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
 DECODERS = {"bookworm": "postgresql-15-wal2json", "trixie": "postgresql-17-wal2json"}  # for a resident
-LOGS = "journalctl --output=short-precise; tail -n 2000 /var/log/postgresql/* $(find /run/matriarch -name log -type f)"
+LOGS = "journalctl --output=short-precise; tail -n 2000 $(find /var/log/postgresql -type f) $(find /run/matriarch -name log -type f)"
 CLONE_NEWNS = 0x20000
 # db1 is 10.0.0.1, as in the manual and the packaged samples.
 NUMBERS = {f"db{number}": number for number in range(1, 10)} | {"backup": 10, "app": 20, "warehouse": 21, "supplier": 22, "mirror": 23, "store": 24, "image": 30}
@@ -201,7 +201,8 @@ class Host:
         self.type(f"systemctl -q enable --now {name}")
 
     def journal(self):
-        return self.type("journalctl -q --output=short-precise --unit='matriarch*'", may_fail=True, quiet=True)
+        """With the files into which a node of `create` puts PostgreSQL's part."""
+        return self.type("journalctl -q --output=short-precise --unit='matriarch*'; cat /var/log/postgresql/*/postgresql-*.log 2>/dev/null", may_fail=True, quiet=True)
 
     def destroy(self):
         if self.is_on:

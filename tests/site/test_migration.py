@@ -99,7 +99,7 @@ def test_a_process_that_only_calls_itself_patroni_is_not_believed(cluster):
 def test_doctor_offers_what_the_site_can_have_now(cluster):
     host = cluster.hosts[2]
     offers = {offer["name"]: offer["command"] for offer in document(host, "matriarch doctor")["offers"]}
-    assert list(offers) == ["takeover", "protected_commits", "derived_parameters", "embedded_store", "backups"]
+    assert list(offers) == ["takeover", "protected_commits", "derived_parameters", "log_files", "dead_clients", "embedded_store", "backups"]
     host.type(offers["takeover"], "y\n")
     host.type("matriarch wait --for protected --timeout 60s")
     assert "takeover" not in [offer["name"] for offer in document(host, "matriarch doctor")["offers"]]

@@ -106,7 +106,9 @@ def test_the_first_site_is_lost_and_comes_back(sites):
     sites.power_on([primary])
     until(lambda: "site_superseded" in causes(sites.first[0]) and "stranded" in primary.ask("TABLE fates", may_fail=True), 60, sites.screens)
     assert sites.primaries() == [promoted]
-    assert not [host for host in sites.first if "ready to accept connections" in host.type("journalctl -b -q -u 'matriarch*'", quiet=True)]
+    since_boot = "matriarch logs --member {} --since $(cut -d' ' -f1 /proc/uptime)s"
+    said = [host.type(since_boot.format(host.name), quiet=True) for host in sites.first]
+    assert any(said) and "ready to accept connections" not in "".join(said)
     until(lambda: "Leader" in sites.first[0].type("matriarch list"), 60, sites.screens)
     said = sites.first[0].type(FOLLOW, "y\n", limit_s=300)
     assert int(re.search(r"Only this site has (\d+) commits", said)[1]) >= 3 and "WAL is kept" in said

@@ -802,6 +802,14 @@ groups:
     annotations:
       summary: "RELEASE: The site's own check fails on a member."
       description: "`matriarch status` has the particulars. Next: on MEMBER: see what that command looks at"
+  - alert: MatriarchLogLinesDropped
+    expr: "max by (scope) (matriarch_check{scope=\"RELEASE\",check=\"log_lines_dropped\"} == 1)"
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: "RELEASE: Lines of PostgreSQL's log do not reach its files, or did not within the last 15 minutes."
+      description: "`matriarch status` has the particulars. Next: on MEMBER: make room on the disk of the log, or mend it"
   - alert: MatriarchArchiveBehind
     expr: "max by (scope) (matriarch_check{scope=\"RELEASE\",check=\"archive_behind\"} == 1)"
     for: 10m

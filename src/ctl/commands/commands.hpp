@@ -50,6 +50,7 @@ int run_config_rollback(Context& context, Words words);
 int run_config_explain(Context& context, Words words);
 int run_report(Context& context, Words words);
 int run_events(Context& context, Words words);
+int run_logs(Context& context, Words words);
 int run_wait(Context& context, Words words);
 int run_hash_password(Context& context, Words words);
 int run_rules(Context& context, Words words);

@@ -14,6 +14,8 @@
 #include "host/node_card.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/log_redaction.hpp"
+#include "model/server_log.hpp"
 #include "model/version.hpp"
 #include "net/percent.hpp"
 #include "settings/history.hpp"
@@ -95,6 +97,11 @@ void report_members(Context& context, ReportArchive& archive, const model::Clust
   }
 }
 
+ReportArchive::Filter filter_of_server_log(const std::filesystem::path& log) {
+  if (log.extension() == ".csv") return model::csvlog_without_statements;
+  return log.extension() == ".json" ? model::jsonlog_without_statements : model::stderr_without_statements;
+}
+
 // A server that has stopped no longer says which files it wrote: so the newest are taken.
 void report_newest_logs(ReportArchive& archive, const std::string& title, const std::filesystem::path& directory) {
   std::multimap<std::filesystem::file_time_type, std::filesystem::path, std::greater<>> logs;
@@ -106,7 +113,8 @@ void report_newest_logs(ReportArchive& archive, const std::string& title, const 
   }
   while (logs.size() > 3) logs.erase(std::prev(logs.end()));
   for (const auto& [written, path] : logs)
-    archive.add_end_of(fmt::format("logs/{}/{}", title, path.filename().string()), path);
+    archive.add_end_of(fmt::format("logs/{}/{}", title, path.filename().string()), path,
+                       title == "postgres" ? filter_of_server_log(path) : nullptr);
 }
 
 void report_logs(const model::Settings& node, const model::Cluster& cluster, ReportArchive& archive) {
@@ -115,15 +123,19 @@ void report_logs(const model::Settings& node, const model::Cluster& cluster, Rep
   if (data_dir.empty() || ::access(data_dir.c_str(), X_OK) != 0)
     return archive.note_missing("logs/postgres",
                                 "no data directory can be read: run this on a node, as root or postgres");
+  std::set<std::filesystem::path> directories{data_dir / "log", model::server_log_directory(node)};
   for (const auto& run_dir : {node.run_dir, host::usual_run_directory(node), data_dir.string() + ".run"}) {
     if (run_dir.empty() || !system::exists(run_dir + "/postgres.log")) continue;
+    if (const auto tally = system::read_log_tally(run_dir + "/postgres.log"); tally && tally->hangs()) {
+      directories.erase(model::server_log_directory(node));
+      archive.note_missing("logs/postgres", "the disk of the log hangs");
+    }
     const auto text = system::read_end_of_log(run_dir + "/postgres.log");
     if (text)
-      archive.add("logs/postgres-stderr.log", *text);
+      archive.add("logs/postgres-stderr.log", model::stderr_without_statements(*text));
     else
       archive.note_missing("logs/postgres-stderr.log", text.error().message());
   }
-  std::set<std::filesystem::path> directories{data_dir / "log"};
   if (node.postgresql.parameters.contains("log_directory"))
     directories.insert(data_dir / node.postgresql.parameters.at("log_directory"));
   const auto& shared = cluster.configuration();
@@ -186,8 +198,10 @@ int run_report(Context& context, Words words) {
   archive.add("versions.txt", fmt::format("Matriarch {}\nPostgreSQL {}{}{}", model::kVersion,
                                           content(context.settings().postgresql.data_dir + "/PG_VERSION"),
                                           content("/proc/version"), content("/etc/os-release")));
-  archive.add_output_of("logs/journal.log", {"journalctl", "--no-pager", "--output=short-iso-precise", "--lines=3000",
-                                             "--unit=matriarch*", "--unit=patroni*"});
+  archive.add_output_of("logs/journal.log",
+                        {"journalctl", "--no-pager", "--output=short-iso-precise", "--lines=3000", "--unit=matriarch*",
+                         "--unit=patroni*"},
+                        model::stderr_without_statements);
   archive.finish();
   if (as_json) {
     auto document = context.begin_document("report", cluster_name);
@@ -197,8 +211,8 @@ int run_report(Context& context, Words words) {
   }
   fmt::print(context.out(), "Wrote {}\n", file);
   if (!archive.missing().empty()) context.out() << "Its missing.txt says what could not be gathered.\n";
-  context.out()
-      << "Secrets are taken out. Names, addresses and logged SQL are not: look through it before you send it.\n";
+  context.out() << "Secrets and logged statements are taken out. Names and addresses are not: look through it before "
+                   "you send it.\n";
   return 0;
 }
 

@@ -39,6 +39,7 @@ constexpr std::array kCommands{
     Command{"topology", kLook, kLooks, "matriarch.topology/1", "Show who follows whom", run_topology},
     Command{"history", kLook, kLooks, "the rows", "Show the history of failovers and switchovers", run_history},
     Command{"events", kLook, kLooks, "one event a line", "Show what happened on every member, merged by time", run_events},
+    Command{"logs", kLook, kLooks, "one message a line", "Show PostgreSQL's log of every member, merged by time", run_logs},
     Command{"dsn", kLook, kLooks, "matriarch.dsn/1", "Print a connection string of a member", run_dsn},
     Command{"version", kLook, kLooks, "matriarch.version/1", "Print the version of this program and of a running cluster", run_version},
     Command{"query", kLook, kLooks, "the rows", "Query a member of a cluster", run_query},

@@ -67,21 +67,21 @@ void ReportArchive::add(const std::string& name, const std::string& text) {
   if (!file.flush()) throw Failure{system::failed("write", path.native()).error().message() + "; set TMPDIR"};
 }
 
-void ReportArchive::add_end_of(const std::string& name, const std::filesystem::path& log) {
+void ReportArchive::add_end_of(const std::string& name, const std::filesystem::path& log, Filter filter) {
   const auto text = read_end(log, log.parent_path() == scratch_);
   if (text)
-    add(name, *text);
+    add(name, filter != nullptr ? filter(*text) : *text);
   else
     note_missing(name, text.error().message());
 }
 
-void ReportArchive::add_output_of(const std::string& name, std::vector<std::string> argv) {
+void ReportArchive::add_output_of(const std::string& name, std::vector<std::string> argv, Filter filter) {
   const std::string output = scratch_ / "output", program = argv.front();
   argv.insert(argv.begin(), {"sh", "-c", R"(exec "$@" >"$0" 2>&1)", output});
   if (const std::string failed = failure_of(system::run({std::move(argv)}, kPatienceWithTools)); !failed.empty())
     note_missing(name, program + " " + failed);
   else
-    add_end_of(name, output);
+    add_end_of(name, output, filter);
 }
 
 void ReportArchive::note_missing(const std::string& name, const std::string& why) {

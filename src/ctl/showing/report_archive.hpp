@@ -24,8 +24,10 @@ class ReportArchive {
 
   // A JSON document whose name ends in .json is redacted string by string, so that it stays valid.
   void add(const std::string& name, const std::string& text);
-  void add_end_of(const std::string& name, const std::filesystem::path& log);
-  void add_output_of(const std::string& name, std::vector<std::string> argv);
+  // These take what `filter` leaves; without one, all.
+  using Filter = std::string (*)(std::string_view text);
+  void add_end_of(const std::string& name, const std::filesystem::path& log, Filter filter);
+  void add_output_of(const std::string& name, std::vector<std::string> argv, Filter filter);
   void note_missing(const std::string& name, const std::string& why);
   void finish();
 

@@ -5,6 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include "model/server_log.hpp"
 #include "postgres/formats/log_formats.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/recovery_settings.hpp"
@@ -106,10 +107,14 @@ asio::awaitable<void> await_last_words(std::shared_ptr<Site> site) {
 asio::awaitable<std::shared_ptr<system::Fd>> open_server_log(std::shared_ptr<Site> site) {
   if (site->server_log.copier) (void)system::try_reap(*site->server_log.copier);  // it ended with the last server
   site->server_log.copier.reset();
-  auto open = [log = site->server_log.log] { return std::make_shared<ServerLog::Opened>(log.open()); };
+  std::optional<system::LogPlace> place;
+  if (const auto size = static_cast<std::uint64_t>(site->settings->dynamic.server_log_size); size > 0)
+    place = {.directory = model::server_log_directory(*site->settings), .most_bytes = size};
+  auto open = [log = site->server_log.log, place] { return std::make_shared<ServerLog::Opened>(log.open(place)); };
   const auto opened = co_await on_file_thread(site->files, std::move(open));
   if (!opened->trouble.empty())
     site->warn("the end of PostgreSQL's log is not kept, so that status cannot show it: " + opened->trouble);
+  if (opened->copier.pidfd && place) site->info("PostgreSQL logs into " + place->directory + ": see `matriarch logs`");
   if (opened->copier.pidfd) site->server_log.copier = std::move(opened->copier.pidfd);
   co_return std::make_shared<system::Fd>(std::move(opened->stderr_of_server));
 }

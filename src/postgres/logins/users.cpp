@@ -23,7 +23,7 @@ asio::awaitable<std::string> password_encryption(Connection& connection, Deadlin
 asio::awaitable<Outcome> silence_logging(Connection& connection, Deadline deadline) {
   std::string sql =
       "SELECT pg_catalog.set_config(s.name, v.value, false) FROM pg_catalog.pg_settings s JOIN (VALUES ('log_statement', 'none'), "
-      "('log_min_duration_statement', '-1'), ('log_min_error_statement', 'log'), ('pg_stat_statements.track_utility', 'off'), ('pgaudit.log', 'none'), "
+      "('log_min_duration_statement', '-1'), ('log_min_error_statement', 'panic'), ('pg_stat_statements.track_utility', 'off'), ('pgaudit.log', 'none'), "
       "('synchronous_commit', 'local'), ('session_replication_role', 'replica')) v(name, value) ON s.name = v.name";
   return run(connection, std::move(sql), deadline);
 }

@@ -126,7 +126,7 @@ bool tells_of_missing_wal(std::string_view complaint) {
          complaint.starts_with("FATAL:  could not start WAL streaming: ERROR:  requested starting point ");
 }
 
-ServerLog::Opened ServerLog::open() const {
+ServerLog::Opened ServerLog::open(const std::optional<system::LogPlace>& place) const {
   std::array<int, 2> ends{};
   if (copier_.empty()) return {};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return {.trouble = std::generic_category().message(errno)};
@@ -134,12 +134,17 @@ ServerLog::Opened ServerLog::open() const {
   system::Fd write_end(ends[1]);
   std::vector<std::string> command = copier_;
   command.push_back(file_);
+  if (place) command.insert(command.end(), {place->directory, std::to_string(place->most_bytes)});
   auto child = system::spawn({.argv = std::move(command),
                               .environment = environment_,
                               .redirections = {{0, read_end.get()}},
                               .new_session = true});
   if (!child) return {.trouble = child.error().message()};
   return {.stderr_of_server = std::move(write_end), .copier = std::move(*child)};
+}
+
+std::optional<system::LogTally> ServerLog::tally() const {
+  return file_.empty() ? std::nullopt : system::read_log_tally(file_);
 }
 
 std::string ServerLog::end(const std::string& data_directory) const {

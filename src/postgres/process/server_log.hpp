@@ -1,6 +1,7 @@
 // What the server itself says about its troubles: the end of its log, and the complaint in it.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -8,6 +9,7 @@
 
 #include "model/trouble.hpp"
 #include "system/fd.hpp"
+#include "system/log_spool.hpp"
 #include "system/process.hpp"
 
 namespace matriarch::postgres {
@@ -38,7 +40,10 @@ class ServerLog {
     system::Child copier;
     std::string trouble;  // why there is none, though one is wanted
   };
-  Opened open() const;
+  // With a place the log goes into files there, and not where ours goes.
+  Opened open(const std::optional<system::LogPlace>& place) const;
+  // Nothing: the log of the server that was started last goes to no files of ours.
+  std::optional<system::LogTally> tally() const;
   // Of the server that was started last, from its start on.
   std::string end(const std::string& data_directory) const;
 

@@ -15,6 +15,7 @@
 #include "postgres/rehearsal/census.hpp"
 #include "postgres/rehearsal/commits.hpp"
 #include "postgres/rehearsal/inventory.hpp"
+#include "postgres/rehearsal/log_losses.hpp"
 #include "postgres/rehearsal/logins.hpp"
 #include "postgres/rehearsal/routers.hpp"
 #include "postgres/rehearsal/spot_check.hpp"
@@ -164,6 +165,8 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     probed.findings["script_missing"] = std::move(of_scripts);
     ProbeFindings of_program = co_await look_for_newer_program(*site_);
     probed.findings["old_program"] = std::move(of_program);
+    ProbeFindings of_log = co_await look_for_log_losses(*site_);
+    probed.findings["log_lines_dropped"] = std::move(of_log);
     if (std::string says = repeated_crashes(*site_); !says.empty()) probed.fail("repeated_crashes", std::move(says));
     probed.inventory.virtual_ip = site_->settings->vip.address;
     trials.spot_check.end(std::move(probed), steady_now());

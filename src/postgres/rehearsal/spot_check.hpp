@@ -20,7 +20,8 @@ struct TlsInUse {
 inline constexpr const char* kRehearsalApplication = "Matriarch rehearsal";
 inline constexpr std::array kSpotChecks{"archive_behind",    "slot_holds_wal",     "slot_lost",   "health_command",
                                         "script_missing",    "virtual_ip",         "old_program", "file_refused",
-                                        "tls_file_unusable", "placeholder_secret", "hba_edited",  "repeated_crashes"};
+                                        "tls_file_unusable", "placeholder_secret", "hba_edited",  "repeated_crashes",
+                                        "log_lines_dropped"};
 
 struct SpotCheck {
   Probed probed;

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "client/member_events.hpp"
+#include "host/disks.hpp"
 #include "host/files.hpp"
 #include "host/node_service.hpp"
 #include "host/packages.hpp"
@@ -105,6 +106,8 @@ boost::json::object NewNode::show(const boost::json::object& configuration) {
 void NewNode::write(const boost::json::object& configuration, const node_files::Credentials& credentials) {
   const std::string data_dir = model::text_at(model::object_at(configuration, "postgresql"), "data_dir");
   must(host::fit_service(cluster_, data_dir));
+  if (const auto logs = model::text_at(model::object_at(configuration, "matriarch"), "server_log_dir"); !logs.empty())
+    must(host::prepare_log_directory(logs));
   if (model::object_at(configuration, "matriarch").contains("vip")) must(host::set_virtual_ip_drop_in(cluster_, true));
   for (const auto& [path, content] : node_files::credential_files(configuration, credentials))
     must(host::write_for_service(path, content));

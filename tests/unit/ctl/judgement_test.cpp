@@ -6,6 +6,7 @@
 #include "checks/migration.hpp"
 #include "checks/offers.hpp"
 #include "checks/words.hpp"
+#include "ctl/context.hpp"
 #include "ctl/showing/status_report.hpp"
 #include "model/harms.hpp"
 #include "model/json_fields.hpp"
@@ -85,9 +86,13 @@ TEST(Offers, EndWhenTheyAreTakenOrDeclined) {
     for (const Offer& offer : offers_for(facts, "matriarch")) found.push_back(offer.name);
     return found;
   };
-  EXPECT_THAT(names(), testing::ElementsAre("takeover", "protected_commits", "derived_parameters", "backups"));
-  facts.cluster.config->document = object(R"({"matriarch":{"failover":{"takeover":false},"protect_commits":true,"derive_parameters":false}})");
+  EXPECT_THAT(names(), testing::ElementsAre("takeover", "protected_commits", "derived_parameters", "log_files", "dead_clients", "backups"));
+  facts.cluster.config->document = object(R"({"matriarch":{"failover":{"takeover":false},"protect_commits":true,"derive_parameters":false,"server_log_size":0,"dead_client_after":0}})");
   EXPECT_THAT(names(), testing::ElementsAre("backups"));
+  for (const char* logs_elsewhere : {R"({"matriarch":{"values":"{}"}})", R"({"postgresql":{"parameters":{"logging_collector":"on"}}})"}) {
+    facts.cluster.config->document = object(logs_elsewhere);
+    EXPECT_THAT(names(), testing::Not(testing::Contains("log_files"))) << logs_elsewhere;
+  }
   member(facts, "pg-b").live.is_matriarch = false;
   EXPECT_THAT(names(), testing::IsEmpty());
 }

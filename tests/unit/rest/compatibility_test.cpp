@@ -158,7 +158,7 @@ TEST(Compatibility, FieldsOfAClusterAreThoseOfTheCode) {
 
 TEST(Compatibility, MetricsAreThoseOfTheCode) {
   const auto reading = a_busy_primary().reading();
-  const auto text = metrics_text(reading, status_of(reading), {.answers = {{200, 5}}, .seconds = 0.5, .certificate_end = model::WallTime{1772503200s}, .store_certificate_end = model::WallTime{1772503200s}, .store_disk = StoreDisk{}, .status = {{{"paused", "warn"}}, {{"writes"}}}});
+  const auto text = metrics_text(reading, status_of(reading), {.answers = {{200, 5}}, .seconds = 0.5, .certificate_end = model::WallTime{1772503200s}, .store_certificate_end = model::WallTime{1772503200s}, .store_disk = StoreDisk{}, .log_lines_dropped = 0, .status = {{{"paused", "warn"}}, {{"writes"}}}});
   document::expect_same(document::known_in("metrics", 0, 1), document::matches_in(text, R"(# TYPE (\w+))"));
 }
 

@@ -54,7 +54,7 @@ void drop_state(json::object& dynamic, bool is_drill) {
     dynamic.erase(key);
   json::object& ours = model::make_section(dynamic, "matriarch");
   for (const char* key : {"pause", "maintenance", "migration", "routers", "import", "paused_primary",
-                          "api_login_optional", "slot_wal_budget", "other_site", "values"})
+                          "api_login_optional", "slot_wal_budget", "server_log_size", "other_site", "values"})
     ours.erase(key);
   for (const char* key : {"stanza", "generation"}) model::make_section(ours, "backup").erase(key);
   if (!is_drill) return;

@@ -1,0 +1,36 @@
+#include "postgres/rehearsal/log_losses.hpp"
+
+#include <fmt/format.h>
+
+#include <system_error>
+
+namespace matriarch::postgres {
+namespace {
+
+constexpr std::chrono::minutes kLossIsNamedFor{15};  // longer than its alert waits
+constexpr std::chrono::seconds kLongestLogWrite{10};
+
+ProbeFindings losses_in(const system::LogTally& tally) {
+  if (!tally.has_writer())
+    return {{.says = "loses its log: the process that writes it has ended",
+             .next = model::NextStep::command("{matriarch} restart {cluster} {member}")}};
+  const std::string_view directory = tally.directory.data();
+  const std::string count = fmt::format("{} lines were dropped so far", tally.dropped);
+  if (const auto busy = tally.busy_for(); busy >= kLongestLogWrite)
+    return {{.says = fmt::format("has waited for {} s to write its log in {}; {}", busy.count(), directory, count)}};
+  if (tally.error != 0)
+    return {{.says = fmt::format("cannot write its log in {}: {}; {}", directory,
+                                 std::generic_category().message(tally.error), count)}};
+  if (tally.since_last_drop() >= kLossIsNamedFor) return {};
+  return {{.says = "writes its log again; " + count,
+           .next = {"see why the disk of the log fell behind", "this warning ends 15 minutes after the last loss"}}};
+}
+
+}  // namespace
+
+asio::awaitable<ProbeFindings> look_for_log_losses(Site& site) {
+  auto look = [log = site.server_log.log] { return log.tally().transform(losses_in).value_or(ProbeFindings()); };
+  co_return co_await on_file_thread(site.files, std::move(look));
+}
+
+}  // namespace matriarch::postgres
