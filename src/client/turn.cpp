@@ -19,7 +19,14 @@ std::string HostTurn::await(system::Wait wait, const Step& step) {
 }
 
 std::string HostTurn::write_note(const Facts& judged, const boost::json::object& document) {
-  return failure_of([&] { write_configuration(client_, cluster_, judged.cluster, document); });
+  try {
+    write_configuration(client_, cluster_, judged.cluster, document);
+    return {};
+  } catch (const ConcurrentChange&) {
+    return "another host may have taken its turn just now";
+  } catch (const Failure& failure) {
+    return failure.what();
+  }
 }
 
 std::string HostTurn::give_primary_away(const Facts& facts) {

@@ -18,8 +18,6 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr const char* kConcurrentChange = "Config modification aborted due to concurrent changes";
-
 settings::TimingLimits limits_in(Client& client, const model::Cluster& cluster) {
   // Which store stands behind a member is not known here: that member judges the times.
   const auto kind = client.asks_member() ? model::StoreKind::kEmbedded : client.settings().store_kind();
@@ -43,14 +41,14 @@ void warn_of_doubts(Client& client, const model::Cluster& cluster, const json::o
 // change.
 void write_through_member(Client& client, const std::string& cluster_name, const json::object& old,
                           const json::object& wanted) {
-  if (config_key_of(*client.read(cluster_name)).document != old) throw Failure{kConcurrentChange};
+  if (config_key_of(*client.read(cluster_name)).document != old) throw ConcurrentChange();
   const auto answer = client.call({.api_url = client.api_url(),
                                    .method = "PUT",
                                    .endpoint = "config?replaces=" + model::checksum_of(old),
                                    .body = model::write_json(wanted),
                                    .timeout = std::chrono::seconds(40)});
   if (!answer) throw Failure{fmt::format("{}: `show-config` tells whether the change was made", describe(answer))};
-  if (answer->status == 409) throw Failure{kConcurrentChange};
+  if (answer->status == 409) throw ConcurrentChange();
   const char* hint = answer->status == 401 ? "\nOr name an admin in PATRONI_CTL_USERNAME and PATRONI_CTL_PASSWORD" : "";
   if (answer->status != 200) throw Failure{fmt::format("Config modification aborted: {}{}", describe(answer), hint)};
 }
@@ -139,7 +137,7 @@ void write_configuration(Client& client, const std::string& cluster_name, const 
     if (now.revision != old.revision && now.document == old.document) written = write_over(now.revision);
   }
   if (written) return record_as_author(client, cluster, ordered);
-  if (written.error().failure == ports::StoreFailure::kConflict) throw Failure{kConcurrentChange};
+  if (written.error().failure == ports::StoreFailure::kConflict) throw ConcurrentChange();
   throw Failure{fmt::format("Config modification aborted: {}", said_plainly(client.settings(), written.error().what))};
 }
 

@@ -9,6 +9,11 @@
 
 namespace matriarch::client {
 
+// Somebody else has written the configuration since it was read.
+struct ConcurrentChange : Failure {
+  ConcurrentChange() : Failure("Config modification aborted due to concurrent changes") {}
+};
+
 // Why `wanted` must not be stored, a line for each reason; empty: it may. As with PATCH /config, mistakes that were
 // there before and values that nodes only adjust are no reason. Under Patroni's names there is never one.
 std::string reasons_against(Client& client, const model::Cluster& cluster, const boost::json::object& wanted);
