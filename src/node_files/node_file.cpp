@@ -211,6 +211,11 @@ void log_and_watch_clients(json::object& configuration, int major_version) {
   std::ranges::for_each(model::kDeadClientParameters, set);
 }
 
+void let_cron_run_jobs(json::object& configuration) {
+  auto& parameters = configuration.at("bootstrap").at("dcs").at("postgresql").at("parameters");
+  parameters.as_object()["cron.use_background_workers"] = "on";
+}
+
 void listen_on_kind_of(const std::string& address, json::object& configuration) {
   if (!address.contains(':')) return;
   for (const char* name : {"restapi", "embedded"})

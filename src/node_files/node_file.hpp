@@ -55,6 +55,8 @@ void set_memory(boost::json::object& configuration, const Place& place);
 void derive_parameters(boost::json::object& configuration, int cores);
 // What model/server_log.hpp has, for a new server of that version.
 void log_and_watch_clients(boost::json::object& configuration, int major_version);
+// For the day when pg_cron is loaded: by default its jobs log in without a password, which our pg_hba refuses.
+void let_cron_run_jobs(boost::json::object& configuration);
 // Whatever listens on all IPv4 addresses does so on IPv6 too, if `address` is of that kind.
 void listen_on_kind_of(const std::string& address, boost::json::object& configuration);
 // Those that it names to listen on.

@@ -274,10 +274,12 @@ boost::json::object create(Client& client, const CreateOptions& options, const L
     configuration.at("bootstrap").at("initdb") = initdb;
   }
   if (options.node.site) configuration["site"] = *options.node.site;
-  if (!former) limit_wal_of_slots(configuration, place.data_dir);  // a slot of the former server may be beyond it
-  if (!former)
+  if (!former) {  // that keeps its own settings, and a slot of it may be beyond the limit
+    limit_wal_of_slots(configuration, place.data_dir);
     node_files::derive_parameters(configuration, system::measure_capacity().value_or(system::Capacity()).cores);
-  if (!former) node_files::log_and_watch_clients(configuration, major_version_of(place));
+    node_files::log_and_watch_clients(configuration, major_version_of(place));
+    node_files::let_cron_run_jobs(configuration);
+  }
   node_files::set_memory(configuration, place);
   if (former) configuration = former->configuration(std::move(configuration));
   if (!options.vip.empty()) configuration.at("matriarch").as_object()["vip"] = options.vip;
