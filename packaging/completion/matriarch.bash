@@ -51,7 +51,7 @@ _matriarch() {
   COMPREPLY=($(compgen -W "$options" -- "$word"))
   case $command:$word in
     *:-*) ;;
-    restart:*|reload:*|reinit:*|maintenance:*|why:*|what-if:*) _matriarch_members "$word" "$at" ;;
+    restart:*|reload:*|reinit:*|maintenance:*|read-only:*|why:*|what-if:*) _matriarch_members "$word" "$at" ;;
   esac
 }
 complete -F _matriarch matriarch patronictl

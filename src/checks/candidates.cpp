@@ -25,6 +25,8 @@ Gate gate_of_fitness(const model::Troubles& handicaps) {
 Gate closed_gate(const Facts& facts, const model::DynamicSettings& dynamic, const MemberFacts& member,
                  const Expectation& expected) {
   const std::string& rule = expected.rule;
+  if (rule == "not-allowed-to-promote" && dynamic.read_only.contains(member.stored.name))
+    return {"nofailover", false, fmt::format("is read-only, until `read-only {} off`", member.name)};
   if (rule == "not-allowed-to-promote") return {"nofailover", false, "tagged nofailover"};
   if (rule == "outside-sync")
     return {"sync", false, "is not a synchronous standby: it may lack commits that were confirmed"};

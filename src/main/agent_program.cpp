@@ -560,7 +560,8 @@ class AgentProgram {
   Inquiries inquiries_{api_loop_.executor(), board_, configuration_.source(), run_directory_};
   LogReader log_reader_{end_of_server_log(), board_, settings_};
   Admission admission_{{.executor = api_loop_.executor(), .board = board_, .journal = journal_, .wall_now = [this] { return main_clock_.wall_now(); },
-                        .source = configuration_.source(), .run_directory = run_directory_}};
+                        .source = configuration_.source(), .run_directory = run_directory_,
+                        .rehearsed = [this] { return asio::co_spawn(main_, report_probes(), asio::use_awaitable); }}};
   std::unique_ptr<peers::HttpPeers> peers_, api_peers_;
   std::unique_ptr<postgres::Instance> postgres_;
   std::unique_ptr<postgres::Rehearsal> rehearsal_;

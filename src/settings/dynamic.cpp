@@ -149,6 +149,10 @@ void read_own_section(const json::object& object, Accepted& accepted) {
   for (const auto& [name, note] : members.object()) {
     if (!note.is_null()) settings.maintenance[model::MemberName(name)] = read_note(note, members.path_of(name), mistakes);
   }
+  Reader readers(section->get_object().if_contains("read_only"), "matriarch.read_only", mistakes);
+  for (const auto& [name, longest] : readers.object()) {
+    if (!longest.is_null()) settings.read_only[model::MemberName(name)] = readers.duration(name, kUsualLongestReport, std::chrono::seconds(1), kMostLongestReport);
+  }
   Reader health(section->get_object().if_contains("health"), "matriarch.health", mistakes);
   if (health.has("unresponsive_after")) {
     const Milliseconds given = health.duration("unresponsive_after", Milliseconds(-1), Milliseconds(0), std::chrono::hours(24));
@@ -272,6 +276,12 @@ bool sorts_before(const Complaint& a, const Complaint& b) { return std::tie(a.pa
 model::Tags in_maintenance(model::Tags tags) {
   for (const char* tag : {"nofailover", "nosync", "noloadbalance"}) tags.custom[tag] = true;
   for (const char* tag : {"clonefrom", "failover_priority", "sync_priority"}) tags.custom.erase(tag);
+  return tags;
+}
+
+model::Tags as_read_only(model::Tags tags) {
+  for (const char* tag : {"read_only", "nofailover", "nosync"}) tags.custom[tag] = true;
+  for (const char* tag : {"failover_priority", "sync_priority"}) tags.custom.erase(tag);
   return tags;
 }
 

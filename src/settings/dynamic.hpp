@@ -21,6 +21,9 @@ struct Accepted {
 
 // A member that somebody works on does not lead, confirms no commits and is left out of load balancing.
 model::Tags in_maintenance(model::Tags tags);
+// Those of a member in matriarch.read_only.
+model::Tags as_read_only(model::Tags tags);
+inline constexpr model::Milliseconds kUsualLongestReport = std::chrono::hours(4), kMostLongestReport = std::chrono::days(7);
 
 // Checks the whole document, its `postgresql` included.
 std::expected<Accepted, Complaints> accept_dynamic(const boost::json::object& document, TimingLimits limits);

@@ -194,6 +194,7 @@ class Maker {
     read_ctl(local_, settings, result_.complaints);
     read_watchdog(local_, settings, result_.complaints);
     settings.tags = read_tags(local_, result_.complaints);
+    if (settings.dynamic.read_only.contains(settings.name)) settings.tags = as_read_only(std::move(settings.tags));
     if (settings.dynamic.maintenance.contains(settings.name)) settings.tags = in_maintenance(std::move(settings.tags));
     settings.bootstrap = read_bootstrap(local_, result_.complaints);
     read_postgresql_section();

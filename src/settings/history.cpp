@@ -125,7 +125,8 @@ json::object with_state_of(const json::object& present, json::object old) {
   const bool has_other_site = model::find_by_path(present, "matriarch.other_site") != nullptr;
   if (has_other_site || names_a_source(present) != names_a_source(old)) copy_key("standby_cluster", present, old);
   json::object own = model::object_at(old, "matriarch");
-  for (const char* key : {"pause", "maintenance", "paused_primary", "api_login_optional", "other_site", "former_sites"})
+  for (const char* key :
+       {"pause", "maintenance", "read_only", "paused_primary", "api_login_optional", "other_site", "former_sites"})
     copy_key(key, model::object_at(present, "matriarch"), own);
   if (own == model::object_at(present, "matriarch"))
     copy_key("matriarch", present, old);

@@ -502,6 +502,7 @@ void add_own(Keys& keys) {
     {"matriarch.pause.by", "string", D, "who began it"},
     {"matriarch.pause.reason", "string", D, "why"},
     {"matriarch.maintenance.**", "mapping", D, "members that somebody works on; written by matriarch maintenance"},
+    {"matriarch.read_only.**", "time", D, "the members for reading, each with the longest report that it allows; written by matriarch read-only"},
     {"matriarch.migration", "name", D, "the member that is changing between Patroni and Matriarch; written by matriarch migrate"},
     {"matriarch.routers.**", "mapping", D, "the routers that status looks at; written by matriarch route"},
     {"matriarch.import.**", "mapping", D, "where the routers lead while an import has closed this cluster; written by matriarch import"},

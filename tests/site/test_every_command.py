@@ -8,7 +8,8 @@ from manual import join_lines, until
 # What a command needs to have work to do. The host is a standby's.
 WORDS = {
     "create": "", "join": "db1 --token {token}", "member": "remove nobody", "route": "haproxy", "tls": "renew", "query": "-c 'SELECT 1'",
-    "failover": "--candidate {standby}", "restart": "{standby}", "reinit": "{standby}", "maintenance": "{standby} on", "flush": "restart", "remove": "main",
+    "failover": "--candidate {standby}", "restart": "{standby}", "reinit": "{standby}", "maintenance": "{standby} on",
+    "read-only": "{standby} on", "flush": "restart", "remove": "main",
     "upgrade-minor": "--to 15.99", "upgrade-major": "--to 29", "restore": "--to-name then", "backup setup": "--repo {repository} --option compress-level=1",
     "operation": "stop", "demote-cluster": "--host 10.0.0.99", "wait": "--for primary", "what-if": "{standby}=down",
     "store add": "10.0.0.99:7400", "store remove": "{standby}", "store move": "--to etcd3 --set hosts=10.0.0.99:2379", "store snapshot": "/root/another",

@@ -26,6 +26,7 @@ int run_failover(Context& context, Words words);
 int run_pause(Context& context, Words words);
 int run_resume(Context& context, Words words);
 int run_maintenance(Context& context, Words words);
+int run_read_only(Context& context, Words words);
 int run_drain(Context& context, Words words);
 int run_migrate_check(Context& context, Words words);
 int run_migrate_move(Context& context, Words words);

@@ -54,14 +54,18 @@ int run_join(Context& context, Words words) {
   std::vector<std::string> members;
   setup::NodeOptions options;
   std::optional<std::string> token;
-  bool is_witness = false, replaces = false, is_second_site = false;
+  bool is_witness = false, replaces = false, is_second_site = false, is_read_only = false, accepts_differences = false;
   Arguments arguments(context, "ADDRESS [--replace [MEMBER]]",
                       "Make this host a node of the cluster that gave the token");
   arguments.rest(members)
       .option("--token", token, "Of `matriarch invite`; also MATRIARCH_TOKEN in the environment")
       .flag("--replace", replaces, "Take the place of a lost member: MEMBER, or the one of this name")
       .flag("--witness", is_witness, "Only vote: no PostgreSQL, no data")
-      .flag("--second-site", is_second_site, "Begin a second site, with a store of its own, that follows that cluster");
+      .flag("--read-only", is_read_only,
+            "For reports: it never leads, confirms no commits, and replay cancels no query")
+      .flag("--second-site", is_second_site, "Begin a second site, with a store of its own, that follows that cluster")
+      .flag("--accept-differences", accepts_differences,
+            "Also if this host lacks a library, a locale or pgBackRest, or has another C library");
   add_node_options(arguments, options);
   arguments.parse(std::move(words));
   if (members.empty() || members.size() > (replaces ? 2 : 1))
@@ -69,6 +73,8 @@ int run_join(Context& context, Words words) {
                                    : fmt::format("Got unexpected extra argument ({})", members.back()));
   if (is_second_site && (is_witness || replaces))
     arguments.fail("--second-site does not go with --witness and --replace");
+  if (is_read_only && (is_witness || is_second_site))
+    arguments.fail("--read-only does not go with --witness and --second-site");
   if (is_witness && options.memory) arguments.fail("--witness does not go with --memory: it runs no PostgreSQL");
   const auto invitation = read_token(arguments, context, std::move(token));
   if (!context.is_dry_run()) context.require_root();
@@ -80,7 +86,9 @@ int run_join(Context& context, Words words) {
       .place = place_of(options, arguments),
       .replaces = replaces ? std::optional(members.size() > 1 ? members[1] : "") : std::nullopt,
       .is_witness = is_witness,
-      .is_second_site = is_second_site};
+      .is_second_site = is_second_site,
+      .is_read_only = is_read_only,
+      .accepts_differences = accepts_differences};
   const auto document = setup::join(context, asked);
   if (context.answers_in_json()) context.print_json(document);
   return 0;

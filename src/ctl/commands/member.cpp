@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "client/configuring/config_write.hpp"
+#include "client/configuring/read_only.hpp"
 #include "client/drain.hpp"
 #include "client/roster.hpp"
 #include "ctl/asking/maintenance_note.hpp"
@@ -93,6 +94,14 @@ void end_maintenance(Context& context, const std::string& cluster_name, const mo
                context.invocation(), name);
 }
 
+void end_read_only(Context& context, const std::string& cluster_name, const model::MemberName& name) {
+  const auto cluster = context.read(cluster_name);
+  if (!client::read_only_members(*cluster).contains(name)) return;
+  const std::string failure =
+      failure_of([&] { client::write_read_only(context, cluster_name, *cluster, name, std::nullopt); });
+  if (!failure.empty()) context.warn("{}. End its role: {} read-only {} off", failure, context.invocation(), name);
+}
+
 // The vote goes first: that may be refused, and then nothing has changed.
 void remove_member(Context& context, Tally& tally, const std::string& cluster_name, const model::MemberName& name,
                    bool force) {
@@ -114,6 +123,7 @@ void remove_member(Context& context, Tally& tally, const std::string& cluster_na
   };
   require_done(client::change_roster(context, cluster_name, strike), "its row and slot could not be removed");
   end_maintenance(context, cluster_name, name);
+  end_read_only(context, cluster_name, name);
   fmt::print(context.out(), "{} was removed from {}\n", name, cluster_name);
   fmt::print(context.progress(),
              "Its disks still have the cluster's passwords and keys. To renew them: {} rotate-secrets\n",

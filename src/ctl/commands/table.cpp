@@ -18,6 +18,7 @@ constexpr std::array kCommands{
     Command{"join", kSetUp, kChanges, "the node", "Make this host a node of a cluster", run_join, Loads::kItself},
     Command{"leave", kSetUp, kChanges, "what was left", "Take this host's node out of its cluster", run_leave},
     Command{"member", kSetUp, kChanges, kResultOfChange, "Remove a lost member: its vote, slot and row", run_member},
+    Command{"read-only", kSetUp, kChanges, kResultOfChange, "Keep a member for long reports, or make it an ordinary one", run_read_only},
     Command{"migrate", kSetUp, kLooks, "", "check, move, back, finish: from Patroni to Matriarch, host by host", nullptr},
     Command{"migrate check", kSetUp, kLooks, "matriarch.migration/1", "Check this host's running Patroni, and print the plan", run_migrate_check, Loads::kItself},
     Command{"migrate move", kSetUp, kChanges, kResultOfChange, "Let Patroni's unit on this host run Matriarch", run_migrate_move, Loads::kItself},

@@ -8,6 +8,7 @@
 #include "checks/consumers.hpp"
 #include "checks/operation.hpp"
 #include "checks/words.hpp"
+#include "client/configuring/read_only.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/screen.hpp"
 #include "ctl/showing/text_width.hpp"
@@ -175,13 +176,23 @@ std::string state_text(const MemberFacts& member) {
   return member.live.replication_state.empty() ? member.live.state : member.live.replication_state;
 }
 
-std::string notes_of(const MemberFacts& member, const Judgement& judgement) {
+// What its reports cost the primary now, and at most.
+std::string read_only_note(const MemberFacts& member, model::Milliseconds longest_report) {
+  const auto& census = member.live.inventory.census;
+  const std::chrono::seconds oldest(census && census->load ? census->load->oldest_transaction_seconds : 0);
+  if (oldest.count() == 0) return "read-only";
+  return fmt::format("read-only, holds back vacuum for {} (at most {})", duration_text(oldest), duration_text(std::chrono::ceil<std::chrono::seconds>(longest_report)));
+}
+
+std::string notes_of(const Facts& facts, const MemberFacts& member, const Judgement& judgement) {
   std::string notes;
   const auto add = [&](const std::string& note) { notes += (notes.empty() ? "" : ", ") + note; };
   if (!member.live.there) add(member.live.error);
   const auto candidate = std::ranges::find(judgement.candidates, member.name, &Candidate::name);
   if (candidate != judgement.candidates.end() && !candidate->eligible() && is_merely_asynchronous(*candidate, judgement)) add("not first in line");
-  if (member.stored.tags.nofailover()) add("nofailover");
+  const auto read_only = client::has_taken_read_only(member.stored) ? client::read_only_members(facts.cluster) : decltype(model::DynamicSettings::read_only)();
+  if (read_only.contains(member.stored.name)) add(read_only_note(member, read_only.at(member.stored.name)));
+  else if (member.stored.tags.nofailover()) add("nofailover");
   if (member.live.pending_restart) add("pending restart");
   if (const auto upstream = member.stored.tags.replicatefrom()) add("follows " + upstream->text);
   if (const auto& task = model::object_at(member.live.own, "task"); !task.empty()) {
@@ -212,7 +223,7 @@ std::string lost_note(const checks::LostMember& member, const Facts& facts) {
 
 std::string member_rows(const Facts& facts, const Judgement& judgement) {
   std::vector<std::vector<std::string>> rows{{"MEMBER", "ROLE", "STATE", "BEHIND", "NOTES"}};
-  for (const auto& member : facts.members) rows.push_back({member.name, role_text(facts, member), state_text(member), behind_text(facts, member, judgement), notes_of(member, judgement)});
+  for (const auto& member : facts.members) rows.push_back({member.name, role_text(facts, member), state_text(member), behind_text(facts, member, judgement), notes_of(facts, member, judgement)});
   for (const auto& member : facts.lost) {
     const auto stray = std::ranges::find(facts.strays, member.name, &MemberFacts::name);
     if (stray == facts.strays.end()) rows.push_back({member.name, "-", "lost", "?", lost_note(member, facts)});

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "checks/lost_members.hpp"
 #include "checks/operation.hpp"
 #include "host/addresses.hpp"
 #include "host/packages.hpp"
+#include "model/host_needs.hpp"
 #include "model/host_port.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
@@ -15,6 +17,7 @@
 #include "model/letter_case.hpp"
 #include "model/masks.hpp"
 #include "model/member_view.hpp"
+#include "model/rehearsal.hpp"
 #include "node/stores/store_access.hpp"
 #include "node/stores/store_disk.hpp"
 #include "node_files/authorities.hpp"
@@ -25,6 +28,7 @@
 #include "operations/tables/members.hpp"
 #include "operations/tables/site_pair.hpp"
 #include "rest/gate.hpp"
+#include "settings/dynamic.hpp"
 #include "store/etcd/commit.hpp"
 #include "store/layout/records.hpp"
 
@@ -142,6 +146,29 @@ std::string former_address(const model::Cluster* cluster, const std::string& mem
   return model::address_of_conn_url(cluster->roster.entries.at(name).conn_url).value_or(model::HostPort()).host;
 }
 
+// Nothing while this node has not looked into its server.
+std::optional<model::HostNeeds> needs_of_copy(const json::object& rehearsal, const model::Settings& settings,
+                                              bool is_second_site) {
+  const auto inventory = model::decode<model::Inventory>(model::object_at(rehearsal, "inventory"));
+  if (!inventory.libraries || !inventory.locales) return std::nullopt;
+  model::HostNeeds needs{.libraries = std::ranges::to<std::vector>(std::views::keys(*inventory.libraries)),
+                         .locales = *inventory.locales,
+                         .pgbackrest = !is_second_site && !settings.dynamic.backup.stanza.empty()};
+  const auto& parameters = settings.postgresql.parameters;
+  if (const auto path = parameters.find("dynamic_library_path"); path != parameters.end())
+    needs.library_path = path->second;
+  return needs;
+}
+
+// The longest report of a guest that is to be read-only. It has the role of the member that it replaces.
+std::optional<model::Milliseconds> longest_report_for(const json::object& guest, const std::string& replaced,
+                                                      const model::DynamicSettings& dynamic) {
+  if (model::flag_at(guest, "witness")) return std::nullopt;
+  if (const auto had = dynamic.read_only.find(model::MemberName(replaced)); had != dynamic.read_only.end())
+    return had->second;
+  return model::flag_at(guest, "read_only") ? std::optional(settings::kUsualLongestReport) : std::nullopt;
+}
+
 }  // namespace
 
 model::Result<std::shared_ptr<store::etcd::Client>> Admission::client(const model::Settings& settings) {
@@ -229,6 +256,14 @@ asio::awaitable<model::Result<std::string>> Admission::remove_member(std::string
   co_return co_await run_command_(std::move(words), kPatienceWithRemoval);
 }
 
+asio::awaitable<model::Result<std::string>> Admission::note_read_only(
+    std::string name, std::optional<model::Milliseconds> longest_report) {
+  std::vector<std::string> words{"read-only", "--json", "--before-join"};
+  if (longest_report) words.push_back(fmt::format("--longest-report={}ms", longest_report->count()));
+  words.insert(words.end(), {"--", std::move(name), longest_report ? "on" : "off"});
+  co_return co_await run_command_(std::move(words), kPatienceWithRemoval);
+}
+
 // Returns the configuration that the second site begins with.
 asio::awaitable<model::Result<json::object>> Admission::note_second_site(
     model::Cluster cluster, node_files::Place place, std::shared_ptr<const model::Settings> settings, bool is_dry_run) {
@@ -308,6 +343,14 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
       co_return rest::text(503, remembered.error() + "; the token is used up: matriarch invite gives another");
   }
 
+  // Before its first start, so that it is never synchronous. A former member of its name may have left the role behind.
+  const auto longest_report = longest_report_for(guest, *replaced, settings->dynamic);
+  const bool is_listed = replaced->empty() && settings->dynamic.read_only.contains(model::MemberName(place.name));
+  if (!is_dry_run && !is_second_site && (longest_report || is_listed)) {
+    const auto noted = co_await note_read_only(place.name, longest_report);
+    if (!noted) co_return rest::text(503, noted.error() + "; the token is used up: matriarch invite gives another");
+  }
+
   const bool is_witness = model::flag_at(guest, "witness");
   const auto peers = store_members(*settings, cluster);
   json::object configuration =
@@ -326,7 +369,10 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
     answer["former_address"] = former;
   answer["postgresql"] = snapshot->seen.postgres.server_version / 10000;
   answer["tls_names"] = fmt::format("{}", fmt::join(*shared, ","));
+  answer["read_only"] = longest_report.has_value();
   if (is_dry_run) {
+    const json::object rehearsal = co_await services_.rehearsed();
+    if (const auto needs = needs_of_copy(rehearsal, *settings, is_second_site)) answer["needs"] = model::encode(*needs);
     answer["configuration"] = node_files::without_passwords(std::move(configuration));
     co_return rest::document(200, answer);
   }

@@ -30,6 +30,7 @@ class Admission {
     std::function<model::WallTime()> wall_now;
     settings::LocalSource source;  // the configuration of this node, which that of another one is made of
     std::string run_directory;
+    std::function<boost::asio::awaitable<boost::json::object>()> rehearsed;  // a model::Rehearsal
   };
   explicit Admission(Services services) : services_(std::move(services)) {}
 
@@ -46,6 +47,9 @@ class Admission {
   boost::asio::awaitable<model::Result<std::string>> find_replaced(const boost::json::object& guest,
                                                                    const model::Cluster* cluster);
   boost::asio::awaitable<model::Result<std::string>> remove_member(std::string name, bool is_dry_run);
+  // Without `longest_report`: it takes the role from that name.
+  boost::asio::awaitable<model::Result<std::string>> note_read_only(std::string name,
+                                                                    std::optional<model::Milliseconds> longest_report);
   boost::asio::awaitable<model::Result<boost::json::object>> note_second_site(
       model::Cluster cluster, node_files::Place place, std::shared_ptr<const model::Settings> settings,
       bool is_dry_run);

@@ -242,8 +242,8 @@ json::object configuration_of_second_site(model::Cluster first, const model::Pos
   json::object own = theirs;
   erase_keys(&own, {"pause", "slots", "permanent_slots", "permanent_replication_slots", "synchronous_cross_site"});
   erase_keys(model::section_at(own, "matriarch"),
-             {"pause", "maintenance", "migration", "routers", "import", "paused_primary", "api_login_optional",
-              "backup", "other_site", "former_sites"});
+             {"pause", "maintenance", "read_only", "migration", "routers", "import", "paused_primary",
+              "api_login_optional", "backup", "other_site", "former_sites"});
   if (json::object* shared = model::section_at(own, "postgresql")) {
     erase_keys(shared, {"recovery_conf", "create_replica_methods", "from_backup"});
     for (const auto& entry : model::object_at(theirs, "postgresql")) {

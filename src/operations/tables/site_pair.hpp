@@ -2,6 +2,7 @@
 #pragma once
 
 #include "model/other_site.hpp"
+#include "model/settings.hpp"
 #include "operations/model/site_steps.hpp"
 
 namespace matriarch::operations {

@@ -39,6 +39,15 @@ void apply_own(const ParameterInputs& inputs, Values& values) {
   if (inputs.hot_standby_feedback) values["hot_standby_feedback"] = "on";
 }
 
+// With the feedback, vacuum on the primary spares the rows that a report sees. For all else, such as a lock, replay waits.
+void apply_read_only(const model::Settings& settings, Values& values) {
+  const auto longest_report = settings.dynamic.read_only.find(settings.name);
+  if (longest_report == settings.dynamic.read_only.end()) return;
+  values["hot_standby_feedback"] = "on";
+  for (const char* delay : {"max_standby_streaming_delay", "max_standby_archive_delay"})
+    values[delay] = fmt::format("{}ms", longest_report->second.count());
+}
+
 // After the crash of a child the server would begin anew by itself, and show commits that no standby has confirmed:
 // shared memory was lost, and who waited in it. So in strict mode, which promises that nobody sees such a commit, it
 // ends, and the agent starts it or lets a standby take over. In pause nobody would.
@@ -122,6 +131,7 @@ ServerParameters compute_parameters(const ParameterInputs& inputs) {
   ServerParameters result;
   apply_configured(inputs, result.values);
   apply_own(inputs, result.values);
+  apply_read_only(inputs.settings, result.values);
   apply_synchronous(inputs, result.values);
   apply_standby_slots(inputs, result.values);
   apply_restart_after_crash(inputs.settings.dynamic, result.values);

@@ -340,6 +340,22 @@ asio::awaitable<void> learn_replay_blockers(Site& site, Deadline deadline) {
   site.board.change([&](model::PostgresNode& node) { node.replay_blockers = std::move(conflict.suspects); });
 }
 
+asio::awaitable<void> end_overlong_reports(Site& site) {
+  const auto settings = site.settings;
+  const auto longest = settings->dynamic.read_only.find(settings->name);
+  if (longest == settings->dynamic.read_only.end()) co_return;
+  std::string sql = fmt::format(
+      "SELECT {}, pg_catalog.pg_terminate_backend(a.pid) FROM pg_catalog.pg_stat_activity a "
+      "WHERE pg_catalog.pg_is_in_recovery() AND a.backend_type = 'client backend' "
+      "AND a.xact_start < pg_catalog.now() - interval '{} ms'",
+      kSessionColumns, longest->second.count());
+  const auto rows = co_await site.session.query(std::move(sql), site.tool_deadline());
+  if (!rows) co_return site.warn("cannot look for reports that have run too long: " + rows.error().what);
+  std::vector<model::ClientSession> ended;
+  for (const Row& row : *rows) ended.push_back(session_in(row));
+  tell_sessions_ended(site, ended, "they hold back the primary's vacuum for longer than `read-only --longest-report`");
+}
+
 void free_replay(const std::shared_ptr<Site>& site, std::string reason) {
   const bool is_under_way = site->freeing_replay.has_value();
   site->freeing_replay = FreeingReplay{.reason = std::move(reason), .until = deadline_in(model::kFreeReplayFor)};

@@ -14,6 +14,10 @@ asio::awaitable<void> learn_replay_blockers(Site& site, Deadline deadline);
 // max_standby_streaming_delay, also in a promotion, and reads no new value of that setting while it waits.
 void free_replay(const std::shared_ptr<Site>& site, std::string reason);
 
+// On a read-only member, ends the transactions that are older than its longest report: the primary's vacuum waits for
+// them.
+asio::awaitable<void> end_overlong_reports(Site& site);
+
 struct ConnectedClient {
   model::ClientSession session;
   bool is_behind = false;  // a WAL sender with much left to send

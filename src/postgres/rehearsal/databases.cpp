@@ -46,6 +46,8 @@ WITH used AS MATERIALIZED (SELECT c.oid, collversion FROM pg_collation c WHERE c
 SELECT DISTINCT 'library', probin, NULL, NULL FROM pg_proc
   WHERE oid >= 16384 AND prolang = (SELECT oid FROM pg_language WHERE lanname = 'c')
 UNION ALL SELECT 'extension', extname::text, NULL, NULL FROM pg_extension
+UNION ALL SELECT 'locale', collcollate::text, NULL, NULL FROM used JOIN pg_collation c USING (oid)
+  WHERE collprovider = 'c' AND oid >= 12000
 UNION ALL SELECT 'collation', (pg_identify_object('pg_collation'::regclass, oid, 0)).identity, collversion, actual
   FROM used, pg_collation_actual_version(oid) actual WHERE CASE WHEN collversion = actual THEN false
     ELSE oid >= 12000 OR EXISTS (SELECT FROM pg_index WHERE used.oid = ANY (indcollation)) END)";
@@ -69,6 +71,7 @@ DatabaseNeeds read_needs(const std::string& database, const Rows& rows, const Da
   for (const Row& row : rows) {
     const std::string kind = row[0].value_or(""), name = row[1].value_or("");
     if (kind == "library") needs.libraries.insert(name);
+    if (kind == "locale") needs.locales.insert(name);
     if (kind == "extension") needs.extensions.insert(name);
     if (kind == "unrecorded" && row[3]) needs.unrecorded_collations[name] = row[3].value_or("");
     const bool is_copy = kind == "copying" || kind == "to-copy";

@@ -22,6 +22,7 @@ using CopiesBySubscription = std::map<std::string, TableCopies>;
 
 struct DatabaseNeeds {
   std::set<std::string> libraries, extensions;
+  std::set<std::string> locales;  // of the C library, that its columns and indexes are sorted by
   std::map<std::string, std::string> unrecorded_collations;  // before version 15: its locale -> the version here
   ProbeFindings collations, missing_tables;
   CopiesBySubscription copies;

@@ -12,6 +12,7 @@
 #include "postgres/health/troubles.hpp"
 #include "postgres/rehearsal/compared_settings.hpp"
 #include "postgres/rehearsal/logins.hpp"
+#include "system/locales.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -115,6 +116,35 @@ asio::awaitable<QueryResult<void>> look_for_libraries(Connection& connection, co
   if (!rows) co_return std::unexpected(rows.error());
   note_libraries(*rows, probed);
   note_nameless_libraries(files, probed);
+  co_return QueryResult<void>();
+}
+
+// ---- locales --------------------------------------------------------------------------------------------------------
+
+// Rows of a locale, and whether text is sorted by it. The provider has a column from version 15 on.
+constexpr const char* kLocalesOfDatabases = R"(
+SELECT DISTINCT datcollate::text, COALESCE(to_jsonb(d) ->> 'datlocprovider', 'c') = 'c' FROM pg_database d
+UNION SELECT datctype::text, false FROM pg_database)";
+
+// A server opens no database without its locales, and does not start without those of its settings.
+Inventoried list_locales(Connection& connection, const FileSettings& files, const Databases& databases,
+                         Probed& probed) {
+  const auto rows = co_await query_past_conflicts(connection, kLocalesOfDatabases, deadline_in(kRehearsalPatience));
+  if (!rows) co_return std::unexpected(rows.error());
+  model::Inventory::Versions locales;
+  const auto note = [&](const std::string& name, bool sorts) {
+    if (name.empty() || name == "C" || name == "POSIX") return;
+    std::string& version = locales[name];
+    if (sorts && !name.starts_with("C.")) version = system::c_library_version();
+  };
+  for (const Row& row : *rows) note(row[0].value_or(""), row[1] == "t");
+  for (const auto& [name, setting] : files) {
+    if (name.starts_with("lc_")) note(setting.value, false);
+  }
+  for (const auto& [name, needs] : databases) {
+    for (const std::string& locale : needs.locales) note(locale, true);
+  }
+  probed.inventory.locales = std::move(locales);
   co_return QueryResult<void>();
 }
 
@@ -257,6 +287,7 @@ asio::awaitable<Probed> take_inventory(Site& site, std::shared_ptr<InventoryMemo
     probed.wants_retry = awaits_second_look(memory->databases);
     done = co_await look_for_libraries(**connection, files, memory->databases, probed);
   }
+  if (done) done = co_await list_locales(**connection, files, memory->databases, probed);
   if (!done && is_conflict(done.error()) && !is_retry) co_return co_await take_inventory(site, memory, true);
   if (!done) {
     note_not_seen(

@@ -11,6 +11,7 @@
 #include "postgres/activity/sessions.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/health/crashes.hpp"
+#include "postgres/lifecycle/blockers.hpp"
 #include "postgres/process/watching.hpp"
 #include "postgres/rehearsal/census.hpp"
 #include "postgres/rehearsal/commits.hpp"
@@ -171,6 +172,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     probed.inventory.virtual_ip = site_->settings->vip.address;
     trials.spot_check.end(std::move(probed), steady_now());
     if (seen) publish(seen->access_stamp);
+    if (seen) co_await end_overlong_reports(*site_);
     trials.census.begin({}, steady_now());
     std::optional<Probed> counted;
     if (seen) counted = co_await take_census(*site_, *cluster, in_role_for);

@@ -1,6 +1,7 @@
 #include "setup/nodes/join.hpp"
 
 #include <fmt/format.h>
+#include <boost/algorithm/string/trim.hpp>
 #include <filesystem>
 
 #include "host/addresses.hpp"
@@ -14,6 +15,7 @@
 #include "settings/address.hpp"
 #include "setup/nodes/invite.hpp"
 #include "setup/nodes/repeated_node.hpp"
+#include "setup/nodes/unmet_needs.hpp"
 #include "setup/nodes/vacancy.hpp"
 #include "system/file.hpp"
 
@@ -85,6 +87,26 @@ std::string fit_virtual_ip(boost::json::object& configuration) {
   return placed ? "" : placed.error();
 }
 
+// $libdir of the programs that the node is to run. Red Hat's own server comes without pg_config.
+std::string library_directory(Client& client, const boost::json::object& configuration) {
+  const std::filesystem::path bin_dir = model::text_at(model::object_at(configuration, "postgresql"), "bin_dir");
+  const auto said = host::output_of({bin_dir / "pg_config", "--pkglibdir"});
+  if (!said) client.warn("the libraries of this host were not checked: {}", said.error());
+  return said ? boost::trim_copy(*said) : "";
+}
+
+void check_needs(Client& client, const JoinOptions& asked, const boost::json::object& answer,
+                 const boost::json::object& configuration) {
+  const auto needs = model::field_at<std::optional<model::HostNeeds>>(answer, "needs");
+  if (!needs)
+    return client.warn("libraries and locales were not checked: {} runs no server, or version 0.4.0", asked.member);
+  const auto unmet = unmet_needs(*needs, library_directory(client, configuration));
+  if (unmet.empty()) return;
+  const std::string text = fmt::format("this host differs from the cluster:\n- {}", fmt::join(unmet, "\n- "));
+  if (asked.accepts_differences) return client.warn("{}", text);
+  throw Failure{text + "\nNothing was copied, and the token still holds. To join all the same: --accept-differences"};
+}
+
 // Its server streams a moment before its key says so.
 void await_leader(Client& client) {
   for (auto wait = client.waiting(30s, 50ms); wait.again();) {
@@ -131,7 +153,8 @@ boost::json::object join_again(Client& client, RepeatedNode node, bool is_of_clu
 }  // namespace
 
 boost::json::object join(Client& client, const JoinOptions& asked) {
-  const auto& [member, invitation, options, chosen, replaces, is_witness, is_second_site] = asked;
+  const auto& [member, invitation, options, chosen, replaces, is_witness, is_second_site, is_read_only, accepts] =
+      asked;
   node_files::Place place = chosen;
   const auto own = node_in_cluster_of(invitation);
   if (const auto file = own || place.is_beside ? own : host::existing_node(); file && replaces.value_or("").empty())
@@ -154,6 +177,7 @@ boost::json::object join(Client& client, const JoinOptions& asked) {
       {"request", must(node_files::make_request(key))},
       {"witness", is_witness},
       {"second_site", is_second_site},
+      {"read_only", is_read_only},
       {"dry_run", true}};
   if (replaces) guest["replace"] = *replaces;
   // First without using up the token: what is in the way here is found before.
@@ -161,6 +185,9 @@ boost::json::object join(Client& client, const JoinOptions& asked) {
   const std::string cluster = model::text_at(shown, "cluster");
   if (is_second_site && !model::flag_at(shown, "second_site"))
     throw Failure{member + " runs a version without second sites: upgrade Matriarch there"};
+  const bool only_reads = model::flag_at(shown, "read_only");
+  if (is_read_only && !only_reads)
+    throw Failure{member + " runs a version without --read-only: upgrade Matriarch there"};
   if (replaces) {
     const std::string lost = model::text_at(shown, "replaces");
     if (lost.empty()) throw Failure{member + " runs a version without --replace: use `matriarch store remove` there"};
@@ -192,6 +219,7 @@ boost::json::object join(Client& client, const JoinOptions& asked) {
   NewNode node(client, cluster, place);
   node.check_host();
   check_ports(proposed);
+  if (!is_witness) check_needs(client, asked, shown, proposed);
   if (client.is_dry_run()) return node.show(proposed);
   check_store(cluster);
   std::optional<Vacancy> vacancy;
@@ -211,7 +239,10 @@ boost::json::object join(Client& client, const JoinOptions& asked) {
     client.tell("Start it: systemctl enable --now {}", host::service_of(cluster));
   const std::string former = model::text_at(shown, "former_address");
   if (!former.empty() && !is_witness) client.inform("The member was at {} before.", former);
-  if (!is_witness && (!replaces || !former.empty())) client.inform("{}", strings_to_print_again(client, place.name));
+  if (only_reads)
+    client.tell("It is read-only. Reports connect to it by: {} dsn --member {}", node.invocation(), place.name);
+  else if (!is_witness && (!replaces || !former.empty()))
+    client.inform("{}", strings_to_print_again(client, place.name));
   return node.document();
 }
 

@@ -15,7 +15,8 @@ struct JoinOptions {
   NodeOptions node;
   node_files::Place place;
   std::optional<std::string> replaces;  // a lost member; empty: the one of this node's name
-  bool is_witness = false, is_second_site = false;
+  bool is_witness = false, is_second_site = false, is_read_only = false;
+  bool accepts_differences = false;  // this host may lack what the members have
 };
 
 // On a host that has its node already, it only compares that with the options. Returns the document for --json.

@@ -51,6 +51,12 @@ TEST(ConfigHistory, ARollbackNeitherResumesNorPromotesNorDemotes) {
             "near");
 }
 
+TEST(ConfigHistory, ARollbackChangesTheRoleOfNoMember) {
+  const auto reading = mapping_from("{ttl: 1, matriarch: {read_only: {a: 4h}}}");
+  EXPECT_EQ(with_state_of(reading, mapping_from("{ttl: 1}")), reading);
+  EXPECT_EQ(with_state_of(mapping_from("{ttl: 2}"), reading), mapping_from("{ttl: 1}"));
+}
+
 TEST(RestartNeeds, NameWhatIsAddedOrRemovedAndNotWhatOnlySpellsOutADefault) {
   EXPECT_THAT(restart_needs(mapping_from("postgresql: {parameters: {Shared_Buffers: 1GB}}"),
                             mapping_from("postgresql: {parameters: {max_connections: 100, work_mem: 1MB}, "

@@ -53,7 +53,7 @@ void drop_state(json::object& dynamic, bool is_drill) {
   for (const char* key : {"pause", "standby_cluster", "slots", "permanent_slots", "permanent_replication_slots"})
     dynamic.erase(key);
   json::object& ours = model::make_section(dynamic, "matriarch");
-  for (const char* key : {"pause", "maintenance", "migration", "routers", "import", "paused_primary",
+  for (const char* key : {"pause", "maintenance", "read_only", "migration", "routers", "import", "paused_primary",
                           "api_login_optional", "slot_wal_budget", "server_log_size", "other_site", "values"})
     ours.erase(key);
   for (const char* key : {"stanza", "generation"}) model::make_section(ours, "backup").erase(key);

@@ -1,0 +1,20 @@
+// What a host must have to run a copy of a cluster. A member tells it to a host that is about to join.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "model/json_codec.hpp"
+
+namespace matriarch::model {
+
+struct HostNeeds {
+  std::vector<std::string> libraries;          // as PostgreSQL is asked to load them
+  std::string library_path = "$libdir";        // dynamic_library_path
+  std::map<std::string, std::string> locales;  // with the version of the C library, if data is sorted by it
+  bool pgbackrest = false;
+};
+BOOST_DESCRIBE_STRUCT(HostNeeds, (), (libraries, library_path, locales, pgbackrest))
+
+}  // namespace matriarch::model

@@ -1,0 +1,96 @@
+"""A member for reading (docs/members.md): n3. In this order."""
+import psycopg2
+import pytest
+from herd import system
+from herd.cluster import Herd
+
+ROWS = 20_000
+HELD_ROWS = "SELECT age(xmin) FROM pg_replication_slots WHERE slot_name = 'n3'"
+
+
+@pytest.fixture(scope="module")
+def herd(build):
+    with Herd(build, dynamic={"synchronous_mode": True}, scope="reports") as cluster:
+        cluster.start(120)
+        if cluster.leader() is cluster.nodes[2]:
+            cluster.do("switchover", "--force")
+            cluster.wait_healthy(90)
+        cluster.leader().query(f"CREATE TABLE sales AS SELECT generate_series(1, {ROWS}) AS id, 1 AS amount; SELECT")
+        # So that replay cancels a query after 1 s, and not after 30.
+        cluster.configure(**{"postgresql.parameters.max_standby_streaming_delay": "1s"})
+        yield cluster
+
+
+def begin_report(node):
+    system.wait_until(lambda: node.rows_so_far("SELECT count(*) FROM sales") == [(ROWS,)], 60, f"{node.name} has the table")
+    connection = node.connect()
+    cursor = connection.cursor()
+    cursor.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT sum(amount) FROM sales")
+    return cursor, cursor.fetchone()
+
+
+def goes_on(report):
+    cursor, first = report
+    try:
+        cursor.execute("SELECT sum(amount) FROM sales")
+    except psycopg2.Error:
+        return False
+    return cursor.fetchone() == first
+
+
+def test_the_leader_and_the_last_standby_keep_their_role(herd):
+    other = next(node for node in herd.replicas() if node.name != "n3")
+    assert "switchover" in herd.says("read-only", herd.leader().name, "on", code=1)
+    assert "--before-join" in herd.says("read-only", "n4", "on", code=1)
+    herd.do("read-only", "n3", "on")
+    assert "no standby could take over" in herd.says("read-only", other.name, "on", code=1)
+    assert herd.do("read-only") == "n3: read-only, for reports of up to 4 h 0 min\n"
+    assert herd.candidate() is other
+    herd.expect(1, "switchover", "--candidate", "n3", "--force")
+
+
+def test_a_report_outlasts_vacuum_a_lock_and_a_switchover(herd):
+    reader, ordinary = herd.nodes[2], herd.candidate()
+    system.wait_until(lambda: reader.query("SHOW hot_standby_feedback") == [("on",)], 30, "the member has reloaded")
+    cancelled = begin_report(ordinary)
+    herd.leader().query("UPDATE sales SET amount = 0")
+    system.wait_until(lambda: herd.leader().query("VACUUM sales") or not goes_on(cancelled), 60, "an ordinary standby cancels it", every_s=1)
+    report = begin_report(reader)
+    herd.leader().query("UPDATE sales SET amount = 2", "VACUUM sales")
+    system.wait_until(lambda: reader.query("SELECT min(amount) FROM sales") == [(2,)], 30, "others see new rows meanwhile")
+    assert goes_on(report)
+    system.wait_until(lambda: "holds back vacuum" in herd.ctl("status").stdout, 30, lambda: herd.ctl("status").stdout)
+    assert not [cause for cause in herd.causes().values() if "n3" in cause["text"]]
+
+    herd.leader().query("ALTER TABLE sales ADD note text")
+    herd.do("switchover", "--force")
+    assert herd.wait_leader(60) is ordinary
+    ordinary.query("UPDATE sales SET amount = 3", "VACUUM sales", "SELECT pg_sleep(5)")
+    assert goes_on(report)
+    report[0].connection.close()
+    system.wait_until(lambda: reader.query("SELECT min(amount) FROM sales") == [(3,)], 90, "it catches up")
+    herd.wait_healthy(90)
+
+
+def test_a_report_past_the_limit_is_ended_and_the_primary_vacuums_again(herd):
+    reader, primary = herd.nodes[2], herd.leader()
+    report = begin_report(reader)
+    primary.query(*["SELECT txid_current()"] * 100)
+    system.wait_until(lambda: (primary.query(HELD_ROWS)[0][0] or 0) >= 100, 30, "the report holds the primary back")
+    herd.do("read-only", "n3", "on", "--longest-report", "2s")
+    system.wait_until(lambda: not goes_on(report), 90, "the report is ended")
+    system.wait_until(lambda: (primary.query(HELD_ROWS)[0][0] or 0) < 100, 60, "the primary is free")
+    assert "--longest-report" in herd.do("events")
+
+
+def test_it_confirms_nothing_and_does_not_lead_until_it_is_an_ordinary_member(herd):
+    reader, primary = herd.nodes[2], herd.leader()
+    herd.do("maintenance", herd.candidate().name, "on")
+    system.wait_until(lambda: primary.query("SHOW synchronous_standby_names") == [("",)], 60, "commits wait for nobody")
+    assert "not-allowed-to-promote" in herd.ctl("what-if", f"{primary.name}=down", node=primary).stdout
+    assert "read-only n3 off" in herd.ctl("status", node=primary).stdout
+    herd.do("read-only", "n3", "off", node=primary)
+    system.wait_until(lambda: primary.query("SHOW synchronous_standby_names") == [("n3",)], 60, "it confirms commits")
+    assert reader.query("SHOW hot_standby_feedback") == [("off",)]
+    herd.do("switchover", "--candidate", "n3", "--force", node=primary)
+    assert reader.query("SELECT count(*), pg_is_in_recovery() FROM sales") == [(ROWS, False)]

@@ -1,0 +1,38 @@
+#include "setup/nodes/unmet_needs.hpp"
+
+#include <gmock/gmock.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "system/locales.hpp"
+
+namespace matriarch::setup {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+TEST(UnmetNeeds, ALibraryIsLookedForAsPostgresqlWould) {
+  const std::string place = testing::TempDir() + "unmet-needs";
+  for (const char* file : {"/lib/here.so", "/lib/plugins/local.so", "/own/elsewhere.so"}) {
+    std::filesystem::create_directories(std::filesystem::path(place + file).parent_path());
+    std::ofstream(place + file).put('x');
+  }
+  model::HostNeeds needs{
+      .libraries = {"here", "here.so", "$libdir/plugins/local", place + "/own/elsewhere", "elsewhere", "plugins"}};
+  EXPECT_THAT(unmet_needs(needs, place + "/lib"), ElementsAre(HasSubstr("elsewhere:"), HasSubstr("plugins:")));
+  needs.library_path = place + "/own:$libdir";
+  EXPECT_THAT(unmet_needs(needs, place + "/lib"), ElementsAre(HasSubstr("plugins:")));
+  std::filesystem::remove_all(place);
+}
+
+TEST(UnmetNeeds, AnotherCLibraryCountsOnlyWhereTextIsSortedByIt) {
+  EXPECT_THAT(unmet_needs({.locales = {{"C.UTF-8", ""}}}, ""), ElementsAre());
+  EXPECT_THAT(unmet_needs({.locales = {{"C.UTF-8", system::c_library_version()}}}, ""), ElementsAre());
+  EXPECT_THAT(unmet_needs({.locales = {{"C.UTF-8", "2.17"}, {"xx_XX.UTF-8", "2.17"}}}, ""),
+              ElementsAre(HasSubstr("lacks the locale xx_XX.UTF-8"), HasSubstr("sorted by 2.17")));
+}
+
+}  // namespace
+}  // namespace matriarch::setup
