@@ -64,7 +64,8 @@ def test_the_keys_in_each_store(build, earlier, kind):
 
 
 def test_the_run_directory_beside_a_server_that_goes_on(build, earlier):
-    with Herd(earlier.programs, size=1, scope="stored") as herd:
+    """The lease must outlast the start of the only store."""
+    with Herd(earlier.programs, size=1, scope="stored", dynamic=SETTINGS | {"synchronous_mode": False}) as herd:
         [node] = herd.nodes
         fill(herd)
         postmaster = node.postmaster()
