@@ -40,6 +40,19 @@ std::string caution_before_failover(const Facts& facts) {
          "PostgreSQL is off";
 }
 
+std::vector<std::string> voters_to_start(const Facts& facts) {
+  const auto& store = facts.store_members;
+  if (facts.store_answered() || !store || store->has_leader || !facts.life_elsewhere().empty()) return {};
+  std::vector<std::string> names;
+  for (const StoreMember& voter : store->all) {
+    const MemberFacts* member = facts.find(voter.name);
+    if (voter.votes && !voter.is_alive && !voter.name.empty() && (member == nullptr || !member->live.there))
+      names.push_back(voter.name);
+  }
+  // With a majority alive the store is only electing, and starting more would not mend it.
+  return 2 * store->silent_voters.size() >= store->voters ? names : std::vector<std::string>();
+}
+
 std::vector<std::string> standbys_shut_out(const Facts& facts) {
   const MemberFacts* leader = facts.leader();
   if (leader == nullptr || !leader->live.runs_as_primary()) return {};

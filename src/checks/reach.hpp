@@ -19,6 +19,10 @@ std::string primary_without_key(const Facts& facts);
 // nothing.
 std::string caution_before_failover(const Facts& facts);
 
+// While the embedded store lacks its majority and nobody is known to reach one: its voting members that are silent
+// altogether, as a host is that is off. They may also be behind a broken network.
+std::vector<std::string> voters_to_start(const Facts& facts);
+
 // The standbys, if there are several and none of them can connect to the running primary.
 std::vector<std::string> standbys_shut_out(const Facts& facts);
 

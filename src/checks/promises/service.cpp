@@ -44,8 +44,10 @@ std::string not_known_from_here(const Facts& facts) {
     return fmt::format("not known from here: {} holds the leader key and does not answer", leader->name);
   if (!facts.life_elsewhere().empty()) return "not known from here: this host does not reach the store";
   const bool has_heard_all = std::ranges::all_of(facts.members, [](const MemberFacts& one) { return one.live.there; });
-  return has_heard_all && facts.members.size() > 1 ? "not possible: no member runs as a primary"
-                                                   : "not known from here: the store does not answer";
+  if (has_heard_all && facts.members.size() > 1) return "not possible: no member runs as a primary";
+  if (const auto silent = voters_to_start(facts); !silent.empty())
+    return fmt::format("not possible, unless {} can serve behind a broken network", fmt::join(silent, " or "));
+  return "not known from here: the store does not answer";
 }
 
 std::string what_clients_meet(const Look& look) {

@@ -21,10 +21,12 @@ bool has_disk_trouble(const MemberFacts& member) {
 }
 
 Findings members_unreachable(const Look& look) {
+  const auto advised_already = voters_to_start(look.facts);  // by the row of the store
   Findings findings;
   for (const MemberFacts& member : look.facts.members) {
-    if (!member.live.there && !look.facts.leads(member))
-      findings.push_back({member.name, "does not answer: " + member.live.error});
+    if (member.live.there || look.facts.leads(member)) continue;
+    findings.push_back({member.name, "does not answer: " + member.live.error});
+    if (std::ranges::contains(advised_already, member.name)) findings.back().next = Steps{};
   }
   return findings;
 }

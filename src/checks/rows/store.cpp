@@ -1,8 +1,11 @@
 // Does the store work, and would it after the loss of a host?
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <set>
 
+#include "checks/reach.hpp"
 #include "checks/rows/rows.hpp"
 
 namespace matriarch::checks {
@@ -10,9 +13,26 @@ namespace {
 
 const Step kStoreStatus = Step::command("{matriarch} store status");
 
+Finding majority_is_lost(const StoreMembers& store, const std::vector<std::string>& silent) {
+  const std::size_t lacking = store.voters / 2 + 1 - (store.voters - store.silent_voters.size());
+  const bool is_one = silent.size() == 1;
+  std::string remark = "switch its host on first, if it is off";
+  if (lacking < silent.size()) remark += fmt::format(". Any {} of these {} will do", lacking, silent.size());
+  Steps steps;
+  for (const std::string& name : silent)
+    steps.push_back(Step::command("systemctl start {unit}", std::exchange(remark, "")).on(name));
+  steps.push_back(
+      Step::command(kStoreStatus.action, "if they run already, or are lost for good: it tells how to go on"));
+  return {.text = fmt::format("{} {} not answer, so the embedded store has no majority and nobody can be made primary",
+                              fmt::join(silent, " and "), is_one ? "does" : "do"),
+          .next = std::move(steps)};
+}
+
 Findings store_unreachable(const Look& look) {
   const Facts& facts = look.facts;
   if (facts.store_answered()) return {};
+  if (const auto silent = voters_to_start(facts); !silent.empty())
+    return {majority_is_lost(*facts.store_members, silent)};
   Finding finding{.text =
                       fmt::format("{} {}: {}", facts.store_kind == "embedded" ? "the embedded store" : facts.store_kind,
                                   facts.store_refuses ? "refuses" : "does not answer", facts.store_error)};
@@ -73,7 +93,8 @@ Find of_embedded_store(Findings (*find)(const Look&, const StoreMembers&)) {
   };
 }
 
-Findings voter_is_silent(const Look&, const StoreMembers& members) {
+Findings voter_is_silent(const Look& look, const StoreMembers& members) {
+  const auto advised_already = voters_to_start(look.facts);
   Findings findings;
   for (const std::string& silent : members.silent_voters) {
     const std::string name = silent.substr(0, silent.rfind(" ("));
@@ -81,6 +102,7 @@ Findings voter_is_silent(const Look&, const StoreMembers& members) {
                                             members.voters - members.silent_voters.size(), members.voters, silent),
                         .next = Steps{Step::command("systemctl status {unit}").on(name), kStoreStatus},
                         .about = {name}});
+    if (std::ranges::contains(advised_already, name)) findings.back().next = Steps{};
   }
   // A node that is cut off from a working store takes everybody for silent, so its view does not count.
   return members.leader_elsewhere.empty() ? findings : Findings{};
