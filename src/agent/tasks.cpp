@@ -96,6 +96,7 @@ void Tasks::finish(FinishedTask finished) {
     world_.journal.log(ports::Level::kError, fmt::format("{} failed: {}", finished.request.name, finished.error));
   }
   record_copy(finished);
+  record_restart(finished);
   record_failure(finished);
   running_.reset();
   cancel_.reset();
@@ -112,6 +113,11 @@ void Tasks::record_copy(const FinishedTask& finished) {
   const bool has_data = finished.result == TaskResult::kSucceeded || finished.result == TaskResult::kStillStarting;
   if (has_data) world_.journal.event("copied", {{"from", finished.request.source.text}});
   else world_.journal.event("copy_failed", {{"from", finished.request.source.text}, {"reason", finished.error.empty() ? "cancelled" : finished.error}});
+}
+
+void Tasks::record_restart(const FinishedTask& finished) {
+  const bool runs = finished.result == TaskResult::kSucceeded || finished.result == TaskResult::kStillStarting;
+  if (finished.request.kind == TaskKind::kRestart && runs) world_.journal.event("restarted", {});
 }
 
 void Tasks::record_failure(const FinishedTask& finished) {

@@ -59,6 +59,7 @@ class Tasks {
   void finish(model::FinishedTask finished);
   void record_failure(const model::FinishedTask& finished);
   void record_copy(const model::FinishedTask& finished);
+  void record_restart(const model::FinishedTask& finished);
 
   boost::asio::any_io_executor executor_;
   World world_;

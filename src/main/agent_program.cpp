@@ -35,6 +35,7 @@
 #include "node/requests/inquiries.hpp"
 #include "node/requests/log_reader.hpp"
 #include "node/requests/logins.hpp"
+#include "node/requests/mode_events.hpp"
 #include "node/requests/node_history.hpp"
 #include "node/requests/own_commands.hpp"
 #include "node/requests/steps.hpp"
@@ -297,6 +298,7 @@ class AgentProgram {
     if (const std::string trouble = is_in_pod() ? pod::trouble_with_values() : ""; !trouble.empty())
       of_values.push_back(boost::json::object{{"says", "cannot follow the values: " + trouble}});
     if (const auto seen = steps_->other_site()) report.emplace("inventory", boost::json::object()).first->value().as_object()["other_site"] = model::encode(*seen);
+    if (const std::string& file = configuration_.source().path; !file.empty()) report["configuration_file"] = file;
     co_return report;
   }
 
@@ -364,6 +366,7 @@ class AgentProgram {
     if (!changes.empty() && board_.lease().holds(main_clock_.now())) {
       journal_.log(Level::kInfo, "audit: the configuration changed: " + boost::json::serialize(changes));
       journal_.event("config_changed", std::move(changes));
+      record_changes_of_mode(before, now.dynamic.document, journal_);
     }
     if (!now.lock_commands) return;
     for (const auto& complaint : settings::refuse_commands(before, now.dynamic.document)) journal_.log(Level::kWarning, settings::to_sentence(complaint));

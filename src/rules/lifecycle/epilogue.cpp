@@ -214,8 +214,11 @@ Plan note_unprotected(const Situation& s) {
           .memory = remembering(s, [&](Memory& memory) { memory.primary.is_unprotected = true; })};
 }
 bool became_protected(const Situation& s) { return !is_unprotected(s) && s.memory.primary.is_unprotected; }
+// The lack also ends when this node stops being the primary, or the mode is turned off. That is no good news.
 Plan note_protected(const Situation& s) {
-  return {.actions = {model::RecordEvent{"protected", {}}}, .memory = remembering(s, [](Memory& memory) { memory.primary.is_unprotected = false; })};
+  Plan plan{.memory = remembering(s, [](Memory& memory) { memory.primary.is_unprotected = false; })};
+  if (leads(s) && !cluster(s).sync.voters.empty()) plan.actions.emplace_back(model::RecordEvent{"protected", {}});
+  return plan;
 }
 
 }  // namespace

@@ -50,6 +50,22 @@ void disconnect(Scene& scene, const std::string& name) {
   std::erase_if(scene.seen.postgres.wal_senders, [&](const WalSender& sender) { return sender.application_name.text == name; });
 }
 
+TEST(Protection, IsToldOnlyWhenAStandbyConfirmsAgain) {
+  const auto tells = [](Scene scene) {
+    scene.memory.primary.is_unprotected = true;
+    return std::ranges::contains(actions_of<RecordEvent>(decided(scene)), "protected", &RecordEvent::kind);
+  };
+  EXPECT_TRUE(tells(a_synchronous_leader({"n2"}, "n2")));
+  auto scene = a_synchronous_leader({}, "");
+  scene.seen.postgres.wal_senders.clear();
+  EXPECT_FALSE(tells(scene));
+  scene.seen.postgres.is_primary = false;
+  EXPECT_FALSE(tells(scene)) << "it has stepped down";
+  scene.seen.postgres.is_primary = true;
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOff;
+  EXPECT_FALSE(tells(scene)) << "it is only no longer asked for";
+}
+
 TEST(Priority, PrefersAStandbyWhoseNameNoStrangerBears) {
   auto scene = a_synchronous_leader({}, "");
   auto& senders = scene.seen.postgres.wal_senders;
