@@ -19,7 +19,7 @@ struct Program {
       : here(std::move(from_here)), on_member(std::move(from_member)) {}
 
   std::string here;
-  // Without `-d URL`: it finds the node's file there, and some commands are refused with the address of an API.
+  // Without `-c FILE`, which is of this host, and without `-d URL`, with which some commands are refused.
   std::string on_member;
   bool is_in_pod = false;  // then the members are Pods, and nobody logs in to their hosts
 };

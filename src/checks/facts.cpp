@@ -127,6 +127,10 @@ std::string complaint_of(const MemberFacts& member) {
   return complaint.empty() ? "" : ": " + complaint;
 }
 
+std::string configuration_file_of(const MemberFacts& member) {
+  return model::text_at(member.live.own, "configuration_file");
+}
+
 model::Census census_of_primary(const Facts& facts) {
   return census_of(facts.leader()).value_or(model::Census());
 }

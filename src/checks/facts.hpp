@@ -120,6 +120,8 @@ struct Facts {
 std::string state_of(const MemberFacts& member);
 // ": " and the server's own words, if it has any.
 std::string complaint_of(const MemberFacts& member);
+// The path of its own file, on its host. Empty: it has not told.
+std::string configuration_file_of(const MemberFacts& member);
 
 // Nothing if `member` is null, or has not told its census.
 std::optional<model::Census> census_of(const MemberFacts* member);

@@ -4,6 +4,7 @@
 
 #include "checks/operation.hpp"
 #include "checks/words.hpp"
+#include "model/shell_word.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -23,6 +24,16 @@ std::string unit_of(const model::Cluster& cluster, const std::string& member) {
   return unit.ends_with(kEnding) && !unit.starts_with('-') ? unit.substr(0, unit.size() - kEnding.size()) : "";
 }
 
+// Whoever has to name a file or an address here probably has to on that member too. Its file may have another name.
+Program with_file_of(const std::string& name, Program program, const Facts& facts) {
+  if (program.here == program.on_member) return program;
+  for (const MemberFacts* member : facts.members_and_strays()) {
+    const std::string file = configuration_file_of(*member);
+    if (member->name == name && file.starts_with('/')) program.on_member += " -c " + model::shell_word(file);
+  }
+  return program;
+}
+
 Cause cause_of(const Check& check, const Finding& finding, const Program& program, const Facts& facts) {
   Cause cause{.weight = check.severity,
               .code = std::string(check.name),
@@ -31,7 +42,7 @@ Cause cause_of(const Check& check, const Finding& finding, const Program& progra
               .about = finding.about};
   for (const Step& step : finding.next.value_or(Steps{check.next}))
     cause.next.push_back(
-        advice_from(step, program, facts.cluster_name, finding.member,
+        advice_from(step, with_file_of(finding.member, program, facts), facts.cluster_name, finding.member,
                     unit_of(facts.cluster, finding.member.empty() && finding.about.size() == 1 ? *finding.about.begin()
                                                                                                : finding.member)));
   return cause;

@@ -50,11 +50,10 @@ Client::~Client() = default;
 std::string Client::invocation() const { return program_in_advice().here; }
 
 checks::Program Client::program_in_advice() const {
-  const std::string with_file = program_ + (options_.config_file ? " -c " + model::shell_word(*options_.config_file) : "");
-  std::string text = with_file;
+  std::string text = program_ + (options_.config_file ? " -c " + model::shell_word(*options_.config_file) : "");
   if (options_.dcs_url && options_.dcs_url->find('@') == std::string::npos) text += " -d " + model::shell_word(*options_.dcs_url);
   if (options_.insecure) text += " -k";
-  checks::Program program(text, options_.dcs_url ? with_file : text);
+  checks::Program program(text, program_ + (options_.insecure && !options_.dcs_url ? " -k" : ""));
   program.is_in_pod = host::is_pod_of_chart(environment());
   return program;
 }
