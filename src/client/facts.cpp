@@ -111,6 +111,17 @@ void add_remembered_members(Client& context, model::Cluster& cluster, model::Mil
   }
 }
 
+// And where their servers listen. A member that lacks the route tells of none.
+void add_remembered_addresses(Client& context, Facts& facts, model::Milliseconds timeout) {
+  const auto agent = std::ranges::find_if(facts.members, [](const MemberFacts& member) { return member.live.is_matriarch; });
+  if (agent == facts.members.end()) return;
+  const auto told = object_in(context.call({.api_url = agent->stored.api_url, .endpoint = "matriarch/history/addresses", .timeout = timeout}));
+  for (auto& member : facts.members) {
+    const auto& address = model::object_at(told, member.name);
+    if (address.contains("host")) member.view.address = {.host = model::text_at(address, "host"), .port = model::field_at<std::uint16_t>(address, "port")};
+  }
+}
+
 // Of the first that is in touch with its store. Patroni and earlier versions answer with another document.
 void ask_for_membership(Client& context, Facts& facts, const std::vector<std::string>& api_urls, model::Milliseconds timeout) {
   for (const auto& url : api_urls) {
@@ -175,6 +186,7 @@ Facts gather(Client& context, const std::string& cluster_name, model::Millisecon
     facts.members.back().view.member = nullptr;
   }
   ask_members(context, facts, probe_timeout);
+  if (!view) add_remembered_addresses(context, facts, probe_timeout);
   if (context.asks_member()) facts.store_kind = store_kind_told_by(facts.members);
   std::vector<std::string> agents;
   for (const auto& member : facts.members) {

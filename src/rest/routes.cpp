@@ -39,6 +39,7 @@ constexpr std::array kRows{
 
 Route own_route(std::string_view path) {
   if (path == "/matriarch/history/config" || path == "/matriarch/history/members") return Route::kGetRecords;
+  if (path == "/matriarch/history/addresses") return Route::kGetRecords;
   if (path == "/matriarch/history/news" || path == "/matriarch/history/bell") return Route::kGetRecords;
   if (path == "/matriarch/decisions") return Route::kDecisions;
   if (path == "/matriarch/events") return Route::kEvents;

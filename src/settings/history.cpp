@@ -73,6 +73,11 @@ bool names_a_source(const json::object& document) {
   return is_set("host") || is_set("port") || is_set("restore_command");
 }
 
+json::object last_record_of(std::string_view kind, const std::vector<model::RecordedEvent>& records) {
+  const auto last = std::ranges::find(records.rbegin(), records.rend(), kind, &model::RecordedEvent::kind);
+  return last == records.rend() ? json::object() : last->details;
+}
+
 }  // namespace
 
 std::vector<std::string> history_directories(const json::object& local, const model::Settings& settings) {
@@ -115,9 +120,11 @@ json::array versions_in(const std::vector<model::RecordedEvent>& records, Secret
 }
 
 json::object members_in(const std::vector<model::RecordedEvent>& records) {
-  const auto last =
-      std::find_if(records.rbegin(), records.rend(), [](const auto& record) { return record.kind == "members"; });
-  return last == records.rend() ? json::object() : last->details;
+  return last_record_of("members", records);
+}
+
+json::object addresses_in(const std::vector<model::RecordedEvent>& records) {
+  return last_record_of("addresses", records);
 }
 
 json::object with_state_of(const json::object& present, json::object old) {

@@ -30,6 +30,8 @@ enum class Secrets { kMasked, kShown };
 boost::json::array versions_in(const std::vector<model::RecordedEvent>& records, Secrets secrets);
 // {NAME: API_URL}.
 boost::json::object members_in(const std::vector<model::RecordedEvent>& records);
+// The `host` and `port` of each one's PostgreSQL.
+boost::json::object addresses_in(const std::vector<model::RecordedEvent>& records);
 
 // `old` with the state of `present`: pause, maintenance, whether the API demands its login, and whether this is a
 // standby cluster. A rollback must not start a failover, open the API or make a second primary.

@@ -9,6 +9,7 @@
 #include "client/member_calls.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/member_view.hpp"
 #include "model/version.hpp"
 #include "net/percent.hpp"
 #include "settings/history.hpp"
@@ -90,6 +91,7 @@ void NodeHistory::follow(const ports::Snapshot& snapshot) {
     settings_ = snapshot.seen.settings;
   }
   note_members(*cluster);
+  note_addresses(*cluster);
   lead_events_.follow(snapshot.seen, snapshot.decision);
   const auto& config = cluster->config;
   if (!config || !config->valid || (config_ && config_->revision == config->revision)) return;
@@ -113,6 +115,23 @@ void NodeHistory::note_members(const model::Cluster& cluster) {
   keep_record(record);
   const std::lock_guard lock(mutex_);
   members_ = std::move(record.details);
+}
+
+// Of the members' servers, so that a connection string can be given while the store is down.
+void NodeHistory::note_addresses(const model::Cluster& cluster) {
+  model::RecordedEvent record;
+  record.kind = "addresses";
+  const auto note = [&](const model::MemberName& name, const std::string& conn_url) {
+    if (const auto address = model::address_of_conn_url(conn_url))
+      record.details[name.text] = {{"host", address->host}, {"port", address->port}};
+  };
+  for (const auto& [name, entry] : cluster.roster.entries) {
+    if (!entry.is_removed() && !cluster.members.contains(name)) note(name, entry.conn_url);
+  }
+  for (const auto& [name, member] : cluster.members) note(name, member.conn_url);
+  if (record.details.empty() || record.details == addresses_) return;
+  keep_record(record);
+  addresses_ = std::move(record.details);
 }
 
 // REQUIRES: mutex_. A member that misses the bell gets this news with the next.
@@ -169,6 +188,7 @@ boost::asio::awaitable<rest::Answer> NodeHistory::answer(rest::Target target, bo
   if (part == "config" || part == "unmasked")
     co_return rest::document(200, settings::versions_in(records_.after(0), secrets));
   if (part == "members") co_return rest::document(200, settings::members_in(records_.after(0)));
+  if (part == "addresses") co_return rest::document(200, settings::addresses_in(records_.after(0)));
   if (part == "bell") co_return co_await fetch_news(std::string(target.parameter("from").value_or("")));
   const std::lock_guard lock(mutex_);
   co_return rest::document(200, news_);

@@ -36,6 +36,7 @@ class NodeHistory {
   void take(model::RecordedEvent event);
   void keep_record(model::RecordedEvent record);
   void note_members(const model::Cluster& cluster);
+  void note_addresses(const model::Cluster& cluster);
   void ring_members();
   boost::asio::awaitable<boost::json::value> get(std::string api_url, std::string endpoint);
   boost::asio::awaitable<rest::Answer> fetch_news(std::string member);
@@ -54,8 +55,9 @@ class NodeHistory {
   int ringing_ = 0;
   std::condition_variable rung_;
 
-  runtime::LeadEvents lead_events_;  // these two are the main thread's
+  runtime::LeadEvents lead_events_;  // these three are the main thread's
   std::optional<model::ConfigKey> config_;
+  boost::json::object addresses_;
 
   std::map<std::string, boost::json::array> copied_;  // these two are the worker's
   int fetching_ = 0;
