@@ -6,6 +6,7 @@ import pytest
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 pytest.register_assert_rewrite("herd")  # a failed assertion there says what it saw, too
 
+from herd.dashboard import PICTURES  # noqa: E402
 from herd.earlier import Release  # noqa: E402
 
 
@@ -29,6 +30,13 @@ def pytest_configure(config):
 @pytest.fixture(scope="session")
 def build(request):
     return Path(request.config.getoption("--build")).resolve()
+
+
+@pytest.fixture(scope="module")
+def browser():
+    from herd.browser import Browser  # selenium is there for the tests with that marker alone
+    with Browser(PICTURES) as browser:
+        yield browser
 
 
 def pytest_generate_tests(metafunc):

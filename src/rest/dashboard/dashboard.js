@@ -1,53 +1,69 @@
 // Looks at the cluster on each event, and every few seconds.
+import {clusterActions, memberActions, takesPart} from "./actions.js";
+import {showBlockers} from "./blockers.js";
+import {openAction, openWhatIf, tellDialog} from "./dialog.js";
 import {byId, draw, el} from "./dom.js";
-import {clusterActions, memberActions, openAction, openWhatIf} from "./actions.js";
 import {showEvents} from "./events.js";
+import {showMembers} from "./members.js";
 import {showPlots, takeSeries} from "./plots.js";
+import {showSections, showTimelines} from "./sections.js";
 import {isThere, moveOn, onEvent, read} from "./source.js";
-import {memberDetails, showBackups, showConnectionString, showConsumers, showHead, showHistory, showMembers, showOperation, showPromises, showSilence, showTrouble, showWaysIn} from "./views.js";
+import {showHead, showOperation, showSilence, showTrouble} from "./summary.js";
 
 const kBeat = 3000, kPlotBeat = 5000, kPulse = 1000, kSilentSeconds = 3, kFailuresBeforeMoving = 2;
-let members = [], timelines = [], clockOffset = 0, plottedAt = -Infinity, report = null, failures = 0, isLooking = false, isFeeling = false, wantsAnother = false, timer = 0;
+let report = null, timelines = [], clockOffset = 0, plottedAt = -Infinity;
+let ownName = null, apis = [], failures = 0, isLooking = false, isFeeling = false, wantsAnother = false, timer = 0;
 
-const opened = () => decodeURIComponent(location.hash.slice(1));
-
-function open(name) {
-  location.hash = opened() === name ? "" : encodeURIComponent(name);
+// The address names the member whose details are open. A "%" may be typed as it is.
+function opened() {
+  const fragment = location.hash.slice(1);
+  return report.members.find(({name}) => [encodeURIComponent(name), encodeURI(name), name].includes(fragment))?.name;
 }
 
-const buttons = (actions) => actions.map((action) => el("button", {type: "button", id: `do-${action.words.command}-${action.words.on ?? ""}`, class: action.danger ? "danger" : "", click: () => openAction(action, look)}, action.title));
-
-function showDetails() {
-  const member = report.members.find((one) => one.name === opened());
-  byId("details").hidden = !member;
-  if (!member) return;
-  byId("details-title").textContent = member.name;
-  const decision = member.decision && {says: member.decision.says, rule: member.decision.rule};
-  draw("details-body", {...member, decision, lease_margin_seconds: null, leader: report.leader}, () => [...memberDetails(member),
-    !member.lost && member.state !== "held" && el("div", {class: "actions"}, el("button", {type: "button", id: "what-if", click: () => openWhatIf(member.name)}, "What if it were lost?"), buttons(memberActions(report, member)))]);
+// Setting location.hash would scroll.
+function toggle(name) {
+  history.replaceState(null, "", opened() === name ? location.pathname : `#${encodeURIComponent(name)}`);
+  show();
 }
+
+// A node that does not answer runs no command.
+const button = (id, title, click, isDangerous) => el("button", {type: "button", id, class: isDangerous && "danger", disabled: failures > 0, click}, title);
+const actionButton = (action) => button(`do-${action.words.command}-${action.words.on ?? ""}`, action.title, () => openAction(action, look), action.danger);
+const buttonsFor = (member) => [takesPart(report, member) && button("what-if", "What if it were lost?", () => openWhatIf(member.name)), memberActions(report, member).map(actionButton)];
 
 function show() {
-  showHead(report);
+  document.body.classList.toggle("stale", failures > 0);
+  if (failures > 0) showSilence(report);
+  else showHead(report);
+  if (!report) return;
+  draw("cluster-actions", clusterActions(report).map(actionButton));
   showOperation(report);
-  showTrouble(report);
-  showMembers(report, opened(), open);
-  showPromises(report);
-  showWaysIn(report);
-  showBackups(report);
-  showConsumers(report);
-  showDetails();
+  showTrouble(report, ownName);
+  showMembers(report, {opened: opened(), toggle, buttonsFor});
+  showSections(report);
   showEvents(report);
-  showConnectionString(report);
-  draw("cluster-actions", [report.leader, report.pause.on, report.members.map((member) => [member.name, member.lost])], () => buttons(clusterActions(report)));
+}
+
+const scrollToOpened = () => byId("details")?.parentElement.scrollIntoView();
+
+function warn(text) {
+  byId("connection").hidden = !text;
+  draw("connection", text);
+}
+
+// The node remembers the others, so this needs no store.
+async function learnMembers() {
+  const [remembered, own] = await Promise.all([read("/matriarch/history/members"), read("/matriarch/process")]);
+  apis = Object.values(remembered);
+  ownName = own.patroni.name;
 }
 
 async function showStore() {
   const [history, configuration, cluster] = await Promise.all([read("/history"), read("/config"), read("/cluster")]);
   timelines = history;
-  showHistory(history);
-  draw("config", configuration, (document) => JSON.stringify(document, null, 2));
-  members = cluster.members.filter((member) => member.api_url);
+  showTimelines(history);
+  draw("config", JSON.stringify(configuration, null, 2));
+  apis = [...new Set([...cluster.members.map((member) => member.api_url), ...apis])];
 }
 
 // By the node's clock, as the times of the timelines are.
@@ -56,20 +72,15 @@ async function plot() {
   plottedAt = performance.now();
   const now = Date.now() + clockOffset;
   takeSeries(await read("/dashboard/series"), now);
-  await showPlots(timelines, now);
-  byId("plots-trouble").textContent = "";
-}
-
-function connection(text) {
-  byId("connection").hidden = !text;
-  if (byId("connection").textContent !== text) byId("connection").textContent = text;
+  await showPlots(report.members.map((member) => member.name), timelines, now);
+  draw("plots-trouble");
 }
 
 async function fail(why) {
-  connection(`${location.host} does not answer${why}. ${report ? "What is below is old." : ""}`);
-  showSilence(report);
-  document.body.classList.add("stale");
-  if (++failures >= kFailuresBeforeMoving) await moveOn(members);
+  warn(`${location.host} does not answer${why}. ${report ? "What is below is old." : ""}`);
+  ++failures;
+  show();
+  if (failures >= kFailuresBeforeMoving) await moveOn(apis);
 }
 
 // A host that is lost closes no connection, so the page has to ask.
@@ -80,6 +91,21 @@ async function feelPulse() {
   isFeeling = false;
 }
 
+async function takeReport() {
+  const isFirst = !report;
+  [report] = await Promise.all([read("/matriarch/report"), ownName ?? learnMembers()]);
+  failures = 0;
+  clockOffset = Date.parse(report.generated_at) - Date.now();
+  show();
+  if (isFirst) scrollToOpened();
+  tellDialog(report);
+  showBlockers(report);
+  // That the store is away, the report says itself.
+  if (report.store.ok) await showStore().then(() => warn(""), (error) => warn(`Configuration and timelines cannot be read: ${error.message}`));
+  else warn("");
+  plot().catch((error) => draw("plots-trouble", `It cannot be read: ${error.message}`));
+}
+
 async function look() {
   if (isLooking) {
     wantsAnother = true;
@@ -87,17 +113,7 @@ async function look() {
   }
   isLooking = true;
   clearTimeout(timer);
-  try {
-    report = await read("/matriarch/report");
-    failures = 0;
-    document.body.classList.remove("stale");
-    clockOffset = Date.parse(report.generated_at) - Date.now();
-    show();
-    await showStore().then(() => connection(""), (error) => connection(`Configuration and timelines cannot be read: ${error.message}`));
-    plot().catch((error) => { byId("plots-trouble").textContent = `It cannot be read: ${error.message}`; });
-  } catch (error) {
-    await fail(`: ${error.message}`);
-  }
+  await takeReport().catch((error) => fail(`: ${error.message}`));
   isLooking = false;
   timer = setTimeout(look, wantsAnother ? 200 : kBeat);
   wantsAnother = false;
@@ -106,7 +122,7 @@ async function look() {
 addEventListener("hashchange", () => {
   if (!report) return;
   show();
-  if (opened()) byId("details-title").focus();
+  scrollToOpened();
 });
 addEventListener("visibilitychange", () => { if (!document.hidden) look(); });
 setInterval(feelPulse, kPulse);

@@ -1,44 +1,53 @@
 // Elements from data. What members and users wrote becomes text, never markup.
+const isShown = (child) => child !== null && child !== undefined && child !== false && child !== "";
+const nodesOf = (children) => [children].flat(9).filter(isShown).map((child) => child instanceof Node ? child : new Text(child));
+
 export function el(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
     if (value === undefined || value === null || value === false) continue;
-    if (typeof value === "function") element.addEventListener(name, value);
+    if (typeof value === "function") element[`on${name}`] = value;
+    else if (name === "style") element.style.cssText = value;  // our policy forbids the attribute
     else element.setAttribute(name, value === true ? "" : value);
   }
-  element.append(...children.flat(9).filter((child) => child !== null && child !== undefined && child !== false));
+  element.append(...nodesOf(children));
   return element;
 }
 
 export const byId = (id) => document.getElementById(id);
 
-const drawn = new Map();
-
-// Draws anew only what has changed, and leaves the focus where it was: elements are known again by their id.
-export function draw(id, data, make) {
-  const key = JSON.stringify(data);
-  if (drawn.get(id) === key) return;
-  drawn.set(id, key);
-  const place = byId(id), focus = place.contains(document.activeElement) ? document.activeElement.id : "";
-  const made = make(data);
-  place.replaceChildren(...[made].flat(9).filter(Boolean));
-  if (focus) byId(focus)?.focus();
+// Whether something is unfolded is the reader's choice.
+function update(node, wanted) {
+  if (node instanceof Text) {
+    if (node.data !== wanted.data) node.data = wanted.data;
+    return;
+  }
+  for (const name of new Set([...node.getAttributeNames(), ...wanted.getAttributeNames()])) {
+    const value = wanted.getAttribute(name);
+    if (name === "open" || value === node.getAttribute(name)) continue;
+    if (value === null) node.removeAttribute(name);
+    else if (name === "style") node.style.cssText = value;
+    else node.setAttribute(name, value);
+  }
+  node.onclick = wanted.onclick;
+  fill(node, [...wanted.childNodes]);
 }
 
-export function bytes(count) {
-  if (count === null || count === undefined) return "unknown";
-  const units = ["B", "kB", "MB", "GB", "TB"];
-  let unit = 0;
-  for (; count >= 1024 && unit < units.length - 1; ++unit) count /= 1024;
-  return `${unit ? count.toFixed(1) : Math.round(count)} ${units[unit]}`;
+function fill(place, wanted) {
+  const unused = new Set(place.childNodes);
+  const nodes = wanted.map((node) => {
+    const twin = [...unused].find((old) => old.nodeName === node.nodeName && old.id === node.id);
+    if (!unused.delete(twin)) return node;
+    update(twin, node);
+    return twin;
+  });
+  for (const node of unused) node.remove();
+  nodes.forEach((node, i) => { if (place.childNodes[i] !== node) place.insertBefore(node, place.childNodes[i] ?? null); });
 }
 
-// The one form of a moment, as in the commands' sentences: "2030-03-04 10:52:27 UTC".
-export const timeText = (at) => `${new Date(at).toISOString().slice(0, 19).replace("T", " ")} UTC`;
-
-export const moment = (iso) => Number.isNaN(Date.parse(iso)) ? iso : el("time", {datetime: iso, title: `Your time: ${new Date(iso).toLocaleString()}`}, timeText(iso));
-
-export const plain = (kind) => kind.replaceAll("_", " ");
+// Changes the page only where it differs. An element with the same tag and id stays, and so do the focus, a selection
+// and a click that has begun on it. Buttons that do different things therefore need different ids.
+export const draw = (id, ...children) => fill(byId(id), nodesOf(children));
 
 // A page that came by plain HTTP has no navigator.clipboard.
 async function copy(code) {
@@ -51,11 +60,16 @@ async function copy(code) {
   }
 }
 
+const copied = new Map();  // by the button's id: what it says for a moment
+
 export function copyable(text, id) {
-  const code = el("code", {}, text);
-  const button = el("button", {type: "button", id, "aria-live": "polite", click: async () => {
-    button.textContent = await copy(code) ? "Copied" : "Press Ctrl-C";
-    setTimeout(() => { button.textContent = "Copy"; }, 2000);
-  }}, "Copy");
-  return el("div", {class: "copyable"}, code, button);
+  async function click({currentTarget: button}) {
+    button.textContent = await copy(button.previousSibling) ? "Copied" : "Press Ctrl-C";
+    copied.set(id, button.textContent);
+    setTimeout(() => {
+      copied.delete(id);
+      button.textContent = "Copy";
+    }, 2000);
+  }
+  return el("div", {class: "copyable"}, el("code", {}, text), el("button", {type: "button", id, "aria-live": "polite", click}, copied.get(id) ?? "Copy"));
 }

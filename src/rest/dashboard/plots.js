@@ -1,10 +1,19 @@
 // The last hour, from the series that each member keeps of itself. Dygraphs draws it.
-import {byId, bytes, el, timeText} from "./dom.js";
+import {byId, el} from "./dom.js";
+import {bytes, timeText} from "./words.js";
 
-const kHour = 3600e3, kColours = ["#2b87c8", "#cc7a00", "#a868c9", "#1a9c8c", "#d1608f"];
+const kHour = 3600e3, kColours = ["#2b87c8", "#cc7a00", "#a868c9", "#1a9c8c", "#d1608f", "#7d8a86"], kColoursOfMembers = 5, kColourOfCluster = 5;
 
 // By member. What a member told stays when it is lost.
 const known = new Map();
+
+// By member. They are dealt to all members by name, not to those that have a line, so that each has the same in every
+// plot and on every member's page, also while another is lost.
+const colours = new Map();
+
+function dealColours(members) {
+  for (const name of [...members.toSorted(), ...known.keys()]) if (!colours.has(name)) colours.set(name, colours.size % kColoursOfMembers);
+}
 
 export function takeSeries(ofAll, now) {
   for (const [name, {step, samples, age: waited = 0}] of Object.entries(ofAll)) {
@@ -20,7 +29,7 @@ function commitsOfCluster(lines) {
   for (const sample of lines.flatMap((line) => line.samples).sort((a, b) => (a.lag ?? -1) - (b.lag ?? -1))) {
     if (!taken.some((other) => Math.abs(other.at - sample.at) < 0.9 * sample.step)) taken.push(sample);
   }
-  return taken.length ? [{name: "write transactions", colour: 0, samples: taken.sort((a, b) => a.at - b.at)}] : [];
+  return taken.length ? [{name: "write transactions", colour: kColourOfCluster, samples: taken.sort((a, b) => a.at - b.at)}] : [];
 }
 
 const kPlots = [
@@ -76,7 +85,7 @@ function drawMarks(changes, canvas, area, graph) {
 function drawPlot(plot, changes, now, span) {
   const {key, title, leastTop, text, axis, merge = (lines) => lines} = plot, figure = figureOf(plot);
   const lines = merge([...known.keys()].sort()
-    .map((name, i) => ({name, colour: i % kColours.length, samples: known.get(name).filter((sample) => sample[key] !== null && sample.at >= now - span)}))
+    .map((name) => ({name, colour: colours.get(name), samples: known.get(name).filter((sample) => sample[key] !== null && sample.at >= now - span)}))
     .filter((line) => line.samples.length > 0));
   const values = lines.flatMap((line) => line.samples.map((sample) => sample[key]));
   const drawn = lines.length ? lines : [{colour: 0, samples: []}], rows = rowsOf(drawn, key, now, span);
@@ -101,7 +110,8 @@ function drawPlot(plot, changes, now, span) {
 }
 
 // `timelines` is /history, which knows of promotions also when their member is lost.
-export async function showPlots(timelines, now) {
+export async function showPlots(members, timelines, now) {
+  dealColours(members);
   await loadLibrary();
   Dygraph.PLUGINS = Dygraph.PLUGINS.filter((plugin) => plugin !== Dygraph.Plugins.Legend);  // our policy forbids its inline styles
   const oldest = Math.min(now, ...[...known.values()].map((samples) => samples[0]?.at ?? now));

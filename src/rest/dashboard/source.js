@@ -1,6 +1,7 @@
 // Talks to the node that this page came from.
 let login = null;
 
+// The node itself has said no.
 export class Refused extends Error {
   constructor(status, text, needsRole = false) {
     super(text || `the node answered ${status}`);
@@ -9,14 +10,41 @@ export class Refused extends Error {
   }
 }
 
+// A proxy says so when it has lost the node's answer.
+const kOfGateways = [502, 504];
+
 async function call(path, options, seconds) {
   const response = await fetch(path, {credentials: "omit", cache: "no-store", signal: AbortSignal.timeout(seconds * 1000), ...options});
   const text = await response.text();
+  if (kOfGateways.includes(response.status)) throw new Error(`a proxy answered ${response.status}`);
   if (!response.ok) throw new Refused(response.status, text.startsWith("<") ? "" : text, response.headers.has("X-Matriarch-Needs-Role"));
   return JSON.parse(text);
 }
 
 export const read = (path) => call(path, {}, 12);
+
+const headersOf = (pair) => pair ? {Authorization: `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(pair)))}`} : {};
+
+// Runs a command of the operator; its result is the document that `--json` prints. A login that was typed is kept,
+// unless it proves wrong.
+export async function command(words, typed) {
+  login = typed ?? login;
+  try {
+    return await call("/matriarch/commands", {method: "POST", headers: {"Content-Type": "application/json", ...headersOf(login)}, body: JSON.stringify(words)}, 620);
+  } catch (error) {
+    if (error.status === 401) login = null;
+    throw error;
+  }
+}
+
+// What `matriarch top --json` prints. A login that was typed is kept if it opens the texts of the queries.
+export async function readTop(typed) {
+  const top = await call("/matriarch/top", {headers: headersOf(typed ?? login)}, 20);
+  if (typed && showsQueries(top)) login = typed;
+  return top;
+}
+
+export const showsQueries = (top) => top.members.some((member) => member.activity?.shows_queries);
 
 // A report may take long because of other members. This file comes at once for as long as the node is there.
 export async function isThere(seconds) {
@@ -24,36 +52,19 @@ export async function isThere(seconds) {
   return asked.then((response) => response.ok, () => false);
 }
 
-// Runs a command of the operator; its result is the document that `--json` prints.
-export function command(words) {
-  const headers = {"Content-Type": "application/json"};
-  if (login) headers.Authorization = `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(login)))}`;
-  return call("/matriarch/commands", {method: "POST", headers, body: JSON.stringify(words)}, 620);
-}
-
-export function useLogin(user, password) {
-  login = `${user}:${password}`;
-}
-
 // Something happened here: look at once instead of at the next beat. The browser connects again by itself.
 export async function onEvent(look) {
   const known = await read("/matriarch/events?last=1").catch(() => []);
   const events = new EventSource(`/matriarch/events?follow&after=${known.at(-1)?.id ?? 0}`);
-  for (const kind of ["promoted", "demoted", "postgres_died", "copied", "protected", "unprotected", "api_request"]) events.addEventListener(kind, look);
+  for (const kind of ["promoted", "demoted", "postgres_died", "copied", "protected", "unprotected", "config_changed", "api_request"]) events.addEventListener(kind, look);
 }
 
 // Another member's page shows the same cluster. Whether it is there can be asked without reading what it says.
-export async function moveOn(members) {
-  for (const member of members) {
-    const place = new URL("/dashboard", member.api_url);
+export async function moveOn(apis) {
+  for (const api of apis.filter((url) => URL.canParse(url))) {
+    const place = new URL("/dashboard", api);
     if (place.origin === location.origin) continue;
-    try {
-      await fetch(new URL("/liveness", place), {mode: "no-cors", credentials: "omit", signal: AbortSignal.timeout(2000)});
-      location.replace(`${place}${location.hash}`);
-      return true;
-    } catch {
-      // neither: the next one
-    }
+    const answers = await fetch(new URL("/liveness", place), {mode: "no-cors", credentials: "omit", signal: AbortSignal.timeout(2000)}).then(() => true, () => false);
+    if (answers) return location.replace(`${place}${location.hash}`);
   }
-  return false;
 }

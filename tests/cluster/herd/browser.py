@@ -38,6 +38,7 @@ class Browser:
         self.driver.quit()
 
     def open(self, node, path="/dashboard"):
+        self.driver.get("about:blank")  # or an address that differs only after "#" would load nothing
         self.driver.get(f"http://{node.host}:{node.rest_port}{path}")
         self.wait_for(lambda: "Loading" not in self.text("#verdict"), "the dashboard shows the cluster")
 
@@ -66,9 +67,16 @@ class Browser:
         raise AssertionError(f"'{label}' cannot be reached by keyboard")
 
     def click(self, label):
-        button = self.wait_for(lambda: next((one for one in self.driver.find_elements(By.TAG_NAME, "button") if one.is_displayed() and one.text == label), None),
-                               f"a button '{label}'")
-        button.click()
+        find = "return [...document.querySelectorAll('button')].find((one) => one.checkVisibility() && one.innerText === arguments[0])"
+        self.wait_for(lambda: self.run(find, label), f"a button '{label}'").click()
+
+    def click_slowly(self, selector, meanwhile):
+        """With the mouse, whose button is down until `meanwhile` returns."""
+        box = self.run("const one = document.querySelector(arguments[0]); one.scrollIntoView({block: 'center'}); return one.getBoundingClientRect()", selector)
+        click = {"x": box["x"] + box["width"] / 2, "y": box["y"] + box["height"] / 2, "button": "left", "clickCount": 1}
+        self.driver.execute_cdp_cmd("Input.dispatchMouseEvent", {"type": "mousePressed", **click})
+        meanwhile()
+        self.driver.execute_cdp_cmd("Input.dispatchMouseEvent", {"type": "mouseReleased", **click})
 
     def point_at(self, selector, share):
         """With the mouse, at that share of the element's width."""

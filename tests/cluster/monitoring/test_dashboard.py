@@ -1,29 +1,18 @@
-"""The dashboard in a real browser. Its pictures are kept below build/dashboard, to be looked at."""
+"""What the dashboard shows of a cluster that works, in a real browser."""
 import contextlib
 import json
 import re
-import signal
 import time
 import urllib.request
 
 import pytest
 from herd import system
 from herd.cluster import Herd
+from herd.dashboard import AXE, MARKUP, commit, health, is_on_first_screen_of_phone, look_at, most_commits, plotted
 from herd.day_two import DayTwo
 from herd.importing import Source, Target
-from herd.system import PROJECT
 
 pytestmark = [pytest.mark.long, pytest.mark.browser]
-
-PICTURES, AXE = PROJECT / "build/dashboard", PROJECT / "build/axe/node_modules/axe-core/axe.min.js"
-MARKUP = "<img src=x onerror=document.title='taken'>"
-
-
-@pytest.fixture(scope="module")
-def browser():
-    from herd.browser import Browser  # selenium is there in this part alone
-    with Browser(PICTURES) as browser:
-        yield browser
 
 
 @pytest.fixture(scope="module")
@@ -44,34 +33,6 @@ def load(browser, node):
         return [Math.max(...files.map((entry) => entry.responseEnd)), files.reduce((sum, entry) => sum + entry.transferSize, 0)]""")
 
 
-def health(browser):
-    return dict(browser.run("return [...document.querySelectorAll('.member')].map((one) => [one.firstChild.textContent, one.dataset.health])"))
-
-
-def plotted(browser, plot):
-    return set(browser.text(f"#plot-{plot} .legend").splitlines())
-
-
-def most_commits(browser):
-    found = re.search(r"to ([\d.]+)/s", browser.text("#plot-commits"))
-    return float(found[1]) if found else 0
-
-
-def commit(node, times):
-    with contextlib.closing(node.connect()) as connection:
-        connection.cursor().execute(f"DO $$ BEGIN FOR i IN 1..{times} LOOP PERFORM txid_current(); COMMIT; END LOOP; CREATE TABLE sent (); DROP TABLE sent; END $$")
-
-
-def look_at(browser, name):
-    """On a desk, and on a phone in the dark."""
-    for picture, device in ((f"{name}-on-a-phone", (390, 844, "dark")), (name, (1200, 1000))):
-        browser.emulate(*device)
-        browser.picture(picture)
-        assert browser.run("return document.documentElement.scrollWidth") <= device[0], "nothing is cut off"
-        assert browser.faults_of_access(AXE) == []
-    assert browser.complaints() == []
-
-
 def test_shows_a_healthy_cluster_quickly_and_to_everybody(herd, browser):
     node = herd.replicas()[0]
     loads = sorted(load(browser, node) for _ in range(9))
@@ -88,6 +49,55 @@ def test_shows_a_healthy_cluster_quickly_and_to_everybody(herd, browser):
     assert MARKUP in browser.text("#details"), "the tag is text"
     assert browser.run("return document.title") == "OK: orders"
     look_at(browser, "member")
+
+
+def test_a_phone_shows_at_once_whether_commits_are_safe(herd, browser):
+    browser.open(herd.nodes[0])
+    browser.wait_for(lambda: "either may be lost without losing a commit" in browser.text("#vital-commits"), "the promise")
+    assert is_on_first_screen_of_phone(browser, "#vital-commits")
+    herd.configure(synchronous_mode="false")
+    try:
+        browser.wait_for(lambda: browser.text("#verdict").startswith("OK") and "commits can be lost" in browser.text("#verdict"), "the caveat")
+        assert "ok" not in browser.run("return [...verdict.classList]"), "it is not green"
+        assert "a failover loses" in browser.text("#vital-commits") and is_on_first_screen_of_phone(browser, "#vital-commits")
+        look_at(browser, "asynchronous")
+    finally:
+        herd.configure(synchronous_mode="true")
+        herd.wait_healthy()
+
+
+def test_a_click_outlasts_a_refresh_and_opens_the_details_at_the_card(herd, browser):
+    leader = herd.leader()
+    browser.open(leader)
+    card = f"#member-{leader.name}"
+
+    def change_the_card():
+        before = browser.text(card)
+        commit(leader, 100)
+        browser.wait_for(lambda: browser.text(card) != before, "an older transaction id")
+    browser.click_slowly(card, change_the_card)
+    browser.wait_for(lambda: "WAL received" in browser.text("#details"), "the details", 10)
+    assert abs(browser.run("return details.getBoundingClientRect().top - document.querySelector(arguments[0]).getBoundingClientRect().bottom", card)) < 20
+    assert browser.driver.current_url.endswith(f"#{leader.name}")
+
+
+def test_any_fragment_may_follow_the_address(herd, browser):
+    browser.open(herd.nodes[0], "/dashboard#100%")
+    assert "is the primary" in browser.text("#verdict") and len(health(browser)) == 3
+    browser.open(herd.nodes[0], "/dashboard#n2")
+    assert "WAL received" in browser.text("#branch-n2 > #details")
+
+
+def test_events_tell_of_pause_maintenance_and_restart(herd, browser):
+    standby = next(node for node in herd.replicas() if node is not herd.candidate())
+    browser.open(herd.nodes[0])
+    for words, told in ((("pause", "--reason", MARKUP), f"paused by .*{re.escape(MARKUP)}"), (("resume",), "the pause end"),
+                        (("maintenance", standby.name, "on", "--reason", "new disk"), f"{standby.name} put into maintenance by .*: new disk"),
+                        (("maintenance", standby.name, "off"), f"maintenance of {standby.name} end"),
+                        (("restart", standby.name, "--force"), rf"{standby.name}\srestarted PostgreSQL")):
+        herd.do(*words)
+        browser.wait_for(lambda: re.search(told, browser.text("#events")), f"an event for {words[0]}")
+    herd.wait_healthy()
 
 
 def test_what_fills_up_is_shown_for_each_member(herd, browser):
@@ -122,21 +132,6 @@ def test_a_plot_has_the_rate_of_the_writers_under_the_pointer_also_after_a_resta
         assert len(set(re.findall(r"\d\d:\d\d", browser.text("#plot-commits .plot")))) >= 2, "ticks of time"
         browser.point_at("#plot-commits .plot", 0.93)
         assert re.match(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC: write transactions [\d.]+/s", browser.text("#plot-commits .pointed"))
-
-
-def test_a_page_whose_host_is_silent_stops_saying_ok(build, browser):
-    with Herd(build, size=1, scope="silent") as herd:
-        herd.start(90)
-        browser.open(herd.nodes[0])
-        browser.wait_for(lambda: browser.text("#verdict").startswith("OK") and "/s" in browser.text("#plots"), "all is well")
-        agent = herd.nodes[0].agent()
-        system.send(agent, signal.SIGSTOP)
-        try:
-            browser.wait_for(lambda: "OK" not in browser.text("#verdict") + browser.run("return document.title"), "the promise of five seconds", 5)
-            look_at(browser, "own-host-lost")
-        finally:
-            system.send(agent, signal.SIGCONT)
-        browser.wait_for(lambda: browser.text("#verdict").startswith("OK"), "it is back", 90)
 
 
 def test_the_configuration_is_folded_away(herd, browser):
@@ -184,78 +179,6 @@ def test_what_happens_is_shown_at_once(herd, browser):
         browser.wait_for(lambda: browser.run("return requests.textContent").count("POST /reload") == number, "the event")
 
 
-def test_a_switchover_by_keyboard(herd, browser):
-    browser.open(herd.nodes[0])
-    before = herd.leader()
-    browser.reach("Switch over")
-    browser.press("\n")
-    browser.reach("Show what it would do")
-    browser.press("\n")
-    browser.wait_for(lambda: "POST /switchover" in browser.text("#dialog"), "what it would do")
-    browser.picture("before-a-switchover")
-    assert herd.leader() is before
-    assert browser.run("return document.activeElement.innerText") == "Switch over"
-    browser.press("\n")
-    after = herd.wait_leader(30, other_than=before)
-    browser.wait_for(lambda: f"{after.name} is the primary" in browser.text("#verdict"), "the new primary")
-    browser.wait_for(lambda: "became primary" in browser.text("#events"), "the promotion")
-    assert " ms" not in browser.text("#events") and "POST" not in browser.text("#events")
-    browser.wait_for(lambda: browser.run("document.querySelector('#events details').open = true; return events.innerText").count("promotion"), "its phases")
-    widths = browser.run("return [...document.querySelector('.phases').children].map((one) => one.getBoundingClientRect().width)")
-    lengths = [int(length) for length in re.findall(r"(\d+) ms", browser.text("#events .legend"))]
-    assert widths[0] / sum(widths) == pytest.approx(lengths[0] / sum(lengths), abs=0.005), "the bar is to scale"
-    assert browser.text("#events .badge") in ("info", "warning", "error")
-    browser.wait_for(lambda: plotted(browser, "margin") == {before.name, after.name}, "the leases of both primaries")
-    browser.reach("Close")
-    browser.press("\n")
-    herd.wait_healthy(60)
-
-
-def test_what_is_wrong_comes_first_and_the_page_outlives_its_node(herd, browser):
-    victim = herd.leader()
-    commit(victim, 20_000)
-    browser.open(victim)
-    victim.kill_everything()
-    after = herd.wait_leader(30, other_than=victim)
-    browser.wait_for(lambda: f":{victim.rest_port}/" not in browser.driver.current_url, "the page of another member", 60)
-    browser.wait_for(lambda: f"{after.name} is the primary" in browser.text("#verdict"), "the new primary")
-    assert victim.name in browser.text("#trouble")
-    browser.wait_for(lambda: "last seen" in browser.text(f"#member-{victim.name}"), "the lost member keeps its row")
-    assert health(browser)[victim.name] == "down"
-    browser.wait_for(lambda: f"{after.name} at" in browser.text("#marks").split(",")[-1], "the failover is marked")
-    browser.wait_for(lambda: most_commits(browser) > 600, "the standbys have counted the lost primary's commits")
-    look_at(browser, "after-a-failover")
-    other = next(node for node in herd.nodes if node not in (victim, after))
-    browser.open(other)
-    after.kill_everything()
-    browser.wait_for(lambda: "the embedded store does not answer" in browser.text("#trouble"), "why nobody leads", 60)
-    assert "ok" not in health(browser).values()
-    assert "Unknown" in browser.text("#unknown")
-    look_at(browser, "nobody-leads")
-    for node in (victim, after):
-        node.start()
-    herd.wait_healthy(90)
-
-
-def test_a_failover_while_it_lasts(build, browser):
-    """The promotion is held up by its script."""
-    with Herd(build, scope="orders", dynamic={"synchronous_mode": True}) as herd:
-        gate = herd.work / "go-on"
-        for node in herd.nodes:
-            node.extra["postgresql"] = {"pre_promote": f"sh -c 'until test -e {gate}; do sleep 0.1; done'"}
-        herd.start(90)
-        successor = herd.candidate()
-        browser.open(successor)
-        herd.leader().kill_everything()
-        browser.wait_for(lambda: successor.name in browser.text("#verdict"), "who takes over")
-        browser.picture("in-a-failover")
-        assert "is the primary" not in browser.text("#verdict")
-        assert "failover orders" not in browser.text("#trouble"), "it would break this one off"
-        assert "ok" not in health(browser).values()
-        gate.touch()
-        browser.wait_for(lambda: f"{successor.name} is the primary" in browser.text("#verdict"), "the new primary")
-
-
 def test_a_consumer_is_shown_with_its_lag(build, browser):
     dynamic = {"postgresql": {"parameters": {"wal_level": "logical"}}, "slots": {"orders": {"type": "logical", "database": "postgres", "plugin": "pgoutput"}}}
     with Herd(build, size=1, scope="captured", dynamic=dynamic) as herd:
@@ -290,23 +213,6 @@ def test_a_restore_is_shown_with_its_steps_by_a_member_that_is_held(build, brows
         assert browser.faults_of_access(AXE) == []
         cluster.do("restore", "--finish")
         browser.wait_for(lambda: browser.run("return document.querySelector('#operation').hidden"), "it has ended")
-
-
-def test_changes_need_the_login(build, browser):
-    with Herd(build, size=1, scope="guarded") as herd:
-        herd.nodes[0].extra["restapi"] = {"authentication": {"username": "operator", "password": "sesam: ü"}}
-        herd.start(90)
-        browser.open(herd.nodes[0])
-        browser.click("Pause")
-        browser.click("Show what it would do")
-        browser.wait_for(lambda: "Please log in" in browser.text("#dialog"), "the login is asked for")
-        browser.press("operator", "\t", "sesam: ü")
-        browser.click("Show what it would do")
-        browser.wait_for(lambda: "PATCH /config" in browser.text("#dialog"), "what it would do")
-        browser.run("document.querySelector('#dialog [type=submit]').click()")
-        browser.wait_for(lambda: "Done." in browser.text("#dialog"), "the answer")
-        system.wait_until(lambda: json.loads(herd.nodes[0].get("/config")[1]).get("pause"), 10, "the cluster is paused")
-        browser.wait_for(lambda: "pause=(none) -> true" in browser.run("return document.getElementById('config-changes').textContent"), "the change")
 
 
 def test_an_import_shows_the_open_side_and_what_can_be_done(build, browser):
