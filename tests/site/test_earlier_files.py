@@ -28,6 +28,8 @@ class EarlierCluster(Cluster):
 
     def __init__(self, hosts):
         self.hosts, self.site = hosts, hosts[0].site
+        for host in hosts:
+            host.type("pg_dropcluster --stop 15 main")
         for host, line in zip(hosts[1:], join_lines(hosts[0].type("matriarch create")), strict=True):
             host.type(line)
         self.settle().ask("CREATE USER app PASSWORD 'secret'; CREATE TABLE kept AS SELECT generate_series(1, 1000) AS id; GRANT ALL ON kept TO app")
