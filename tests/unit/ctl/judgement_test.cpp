@@ -390,6 +390,22 @@ TEST(StatusReport, NamesTheVoterThatDoesNotAnswer) {
   EXPECT_EQ(model::write_json(status_json(facts, judgement).at("store").at("silent_voters")), R"x(["pg-c (h:7400)"])x");
 }
 
+TEST(StatusReport, WithoutAMajorityAdvisesToStartTheHostsThatAreSilent) {
+  auto facts = healthy();
+  facts.store_error = "no majority";
+  facts.cluster.leader.reset();
+  facts.store_members = StoreMembers{.answered = true, .voters = 3, .silent_voters = {"pg-a (a:7400)", "pg-b (b:7400)"}};
+  for (const auto& one : facts.members) facts.store_members->all.push_back({.name = one.name, .votes = true, .is_alive = one.name == "pg-c"});
+  const auto advice = [&] { return fmt::format("{}", fmt::join(judge(facts, "matriarch").next(), "\n")); };
+  EXPECT_THAT(advice(), testing::Not(HasSubstr("systemctl start"))) << "their agents answer";
+  member(facts, "pg-a").live = member(facts, "pg-b").live = {.error = "timed out"};
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(testing::StartsWith("on pg-a: systemctl start matriarch@orders"),
+                                                                     "on pg-b: systemctl start matriarch@orders", testing::StartsWith("matriarch store status")));
+  EXPECT_EQ(judge(facts, "matriarch").promise("writes").text, "not possible, unless pg-a or pg-b can serve behind a broken network");
+  facts.store_members->leader_elsewhere = "pg-b reaches its leader, pg-a";
+  EXPECT_THAT(advice(), testing::Not(HasSubstr("systemctl start"))) << "it is this host that is cut off";
+}
+
 TEST(StatusReport, WhatCannotBeSeenIsNotDenied) {
   auto facts = healthy();
   facts.store_error = "connection refused";
