@@ -50,8 +50,9 @@ def test_a_restore_that_waits_stops_the_package_and_opens_all_the_same(build, ea
         node.programs = cluster.programs
     cluster.reboot()
     shown = cluster.report()["operation"]
-    assert (shown["kind"], shown["state"]) == ("restore", "waits")
-    if earlier.version < (0, 3):
+    is_format_1 = earlier.version < (0, 3)  # which does not tell a wait from a stop
+    assert (shown["kind"], shown["state"]) == ("restore", "stopped" if is_format_1 else "waits")
+    if is_format_1:
         assert "0.4.0 is the last that can end it" in cluster.refuses("restore", word)
         return
     cluster.do("restore", word)
