@@ -39,6 +39,8 @@ WITHOUT_ACT = {
     "migrate back": "The same.",
     "migrate finish": "The same.",
     "remove": "It erases the cluster from its store, after which nothing is promised: tests/cluster.",
+    "read-only": "The judges count on every standby of a story to take over: tests/cluster/replication/test_read_only_member.py.",
+    "top": "It changes nothing but the session that is named: tests/cluster/monitoring/test_top.py.",
     "rotate-secrets": "The residents and the judges keep the authority and the passwords that they began with: test_rotate_secrets.py.",
     "site move": "It needs two sites: test_site_moves.py has the faults.",
     "site follow": "It needs two sites: test_second_site.py.",
