@@ -56,3 +56,11 @@ def test_it_has_its_role_from_the_start(first, second):
 
 def test_jobs_of_pg_cron_run(first):
     until(lambda: first.ask("SELECT count(*) FROM ticks") != "0", 70, lambda: first.ask("SELECT return_message FROM cron.job_run_details"))
+
+
+def test_the_logs_of_both_are_in_files_and_come_merged(first, second):
+    for host in (first, second):
+        host.ask(f"DO $$ BEGIN RAISE LOG 'greetings from {host.name}'; END $$")
+        until(lambda: host.type(f"grep -rl 'greetings from {host.name}' /var/log/postgresql/main", may_fail=True), 20, "it is in a file")
+    said = first.type("matriarch logs --since 1min")
+    assert said.index("greetings from db1") < said.index("greetings from db2")
