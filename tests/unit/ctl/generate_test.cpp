@@ -214,8 +214,8 @@ std::set<std::string> metrics_of_a_member() {
   postgres->observed_at = model::Instant{std::chrono::seconds(1)};
   postgres->load.emplace();
   postgres->disks = {{.path = "/data"}};
-  snapshot->seen.store.cluster = std::make_shared<model::Cluster>(
-      model::Cluster{.backups = {.document = {{"last_at", "2030-03-04T10:00:00Z"}}}});
+  snapshot->seen.store.cluster =
+      std::make_shared<model::Cluster>(model::Cluster{.backups = {.document = {{"last_at", "2030-03-04T10:00:00Z"}}}});
   reading.snapshot = snapshot;
   reading.settings = std::make_shared<const model::Settings>();
   reading.postgres = postgres;
