@@ -6,7 +6,7 @@ namespace matriarch::checks {
 
 std::vector<Check> write_rows() {
   const Step vacuum{"end what holds vacuum back, and run VACUUM in that database"};
-  const Step top{"{matriarch} top {cluster}", "it shows the session, and `top --end` ends it"};
+  const Step top = Step::command("{matriarch} top {cluster}", "it shows the session, and `top --end` ends it");
   std::vector<Check> rows{
       {"transaction_ids_used_up", Verdict::kDown, "the age of transaction and multixact ids",
        "PostgreSQL refuses every write against wraparound.", vacuum},
