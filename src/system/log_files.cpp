@@ -14,7 +14,8 @@
 namespace matriarch::system {
 namespace {
 
-constexpr std::string_view kBeforeNumber = "postgresql-";
+// A site's log_filename may be postgresql-%Y%m%d.log, whose files must not be taken for ours and removed.
+constexpr std::string_view kBeforeNumber = "postgresql-part-";
 constexpr std::uint64_t kFilesOfALog = 16;
 
 std::string name_of_log_file(std::uint64_t number) {

@@ -23,7 +23,7 @@ struct LogFile {
   std::uint64_t number = 0, size = 0;
 };
 
-// "DIRECTORY/postgresql-00000012.log".
+// "DIRECTORY/postgresql-part-00000012.log".
 std::string path_of_log_file(const std::string& directory, std::uint64_t number);
 // The oldest first.
 SystemResult<std::vector<LogFile>> list_log_files(const std::string& directory);

@@ -107,7 +107,7 @@ def test_slow_statements_and_lock_waits_are_for_admins_alone(herd):
     herd.do("report", "-o", primary.directory / "report.tar.gz", node=primary, timeout=300)
     with tarfile.open(primary.directory / "report.tar.gz") as archive:
         texts = {entry.name.split("/", 1)[1]: archive.extractfile(entry).read().decode() for entry in archive if entry.isfile()}
-    assert "ready to accept connections" in texts["logs/postgres/postgresql-00000001.log"]
+    assert "ready to accept connections" in texts["logs/postgres/postgresql-part-00000001.log"]
     assert [name for name, text in texts.items() if "private-" in text or "slow_with_value" in text] == []
 
 
@@ -160,7 +160,7 @@ def test_the_disk_of_the_log_stops_no_commit(build):
         node.query("CREATE TABLE rows ()")
 
         def ours():
-            return sorted(directory.glob("postgresql-0*"))
+            return sorted(directory.glob("postgresql-part-*"))
 
         def commit():
             node.query("SET statement_timeout = '30s'; SET log_statement = 'all'", *["INSERT INTO rows DEFAULT VALUES"] * 20)

@@ -38,6 +38,19 @@ struct LogOnDisk {
   LogFileWriter writer{{.directory = directory, .most_bytes = kLeastLogSize}};
 };
 
+TEST(LogFiles, OfPostgresqlsOwnCollectorAreLeftAlone) {
+  LogOnDisk log;
+  fs::create_directories(log.directory);
+  fs::permissions(log.directory, fs::perms::owner_all);
+  const std::string older = log.directory + "/postgresql-20300303.log";
+  std::ofstream(older) << "theirs\n";
+  fs::resize_file(older, kLeastLogSize);
+  log.append(stamp_at(1) + " ours\n");
+  ASSERT_TRUE(fs::exists(older));
+  EXPECT_EQ(fs::file_size(older), kLeastLogSize);
+  EXPECT_EQ(log.read(), stamp_at(1) + " ours\n");
+}
+
 TEST(LogLines, OurTimeTakesThePlaceOfTheServers) {
   EXPECT_EQ(LogStamper().take("2030-03-04 11:52:27.123 CET [7] LOG:  a\n\tb\n2030-03-04 11:52:27 +03:x\n"
                               "2030-03-04 11:52:27.123 P00   INFO: c\nhalf",
