@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <initializer_list>
 
 #include "model/log_messages.hpp"
@@ -12,6 +13,8 @@ namespace matriarch::model {
 namespace {
 
 constexpr std::string_view kLeftOut = "[left out]";
+constexpr std::size_t kLongestPrefix = 200;
+constexpr std::size_t kLongText = 1'000;  // of the labelled parts of a message that can be torn, one is longer
 
 std::string up_to_any(std::string_view text, std::initializer_list<std::string_view> marks) {
   std::size_t end = text.size();
@@ -47,14 +50,42 @@ std::string without_statements(const std::vector<LogMessage>& messages) {
   return kept;
 }
 
+// As the agent's lines and pgBackRest's do, behind their own time and the journal's.
+bool begins_with_level(std::string_view line) {
+  constexpr std::array<std::string_view, 6> kLevels{
+      " DEBUG: ", " INFO: ", " WARN: ", " WARNING: ", " ERROR: ", " CRITICAL: "};
+  const std::string_view beginning = line.substr(0, kLongestPrefix);
+  return line.size() < kLongText &&
+         std::ranges::any_of(kLevels, [&](std::string_view level) { return beginning.contains(level); });
+}
+
+// A full pipe tears a message of over PIPE_BUF bytes, and puts others' between its pieces. A piece then stands
+// without its label, like a line of another program.
+bool may_have_torn_messages(const std::vector<std::string_view>& lines) {
+  std::size_t since_label = 0;
+  for (const std::string_view line : lines) {
+    if (begins_with_level(line) || !message_of_line(line).label.empty()) since_label = 0;
+    since_label += line.size();
+    if (since_label >= kLongText) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::string stderr_without_statements(std::string_view log) {
+  const auto lines = split(log, '\n');
+  const bool may_be_torn = may_have_torn_messages(lines);
   std::string kept;
   bool follows_an_end = false;
-  for (const std::string_view line : split(log, '\n')) {
+  for (const std::string_view line : lines) {
     if (line.empty() || line.starts_with('\t')) continue;
     const LogMessage message = message_of_line(line);
+    const bool is_whole = message.label.empty() ? begins_with_level(line) : message.prefix.size() <= kLongestPrefix;
+    if (may_be_torn && !is_whole) {
+      kept += fmt::format("{}\n", kLeftOut);
+      continue;
+    }
     // A label that is not known; or a continued line behind the journal's prefix, where its tab may be blanks.
     if (message.label.empty() || message.prefix.contains(":  ") || message.prefix.contains('\t')) {
       kept += up_to_any(line, {":  ", "\t"}) + "\n";

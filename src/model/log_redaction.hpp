@@ -7,7 +7,7 @@
 
 namespace matriarch::model {
 
-// Lines of other programs between the server's stay too, as in the journal.
+// Lines of other programs between the server's stay too, as in the journal, unless they could be pieces of a message.
 std::string stderr_without_statements(std::string_view log);
 // These give lines like those of stderr.
 std::string csvlog_without_statements(std::string_view log);

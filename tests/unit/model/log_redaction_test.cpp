@@ -35,6 +35,26 @@ TEST(LogRedaction, TakesOnlyTheMessageOfARecord) {
             "T [7] FATAL:  no room\n");
 }
 
+// As Linux does it: the writer goes on at the end of a page, after others have written.
+RC_GTEST_PROP(LogRedaction, NoPieceOfATornStatementStays, ()) {
+  std::string message = "[7] app@shop LOG:  duration: 1.0 ms  statement: ";
+  const auto size = *rc::gen::inRange<std::size_t>(4'100, 20'000);
+  const auto word = *rc::gen::element<std::string>("secret ", "secret\n\t", "'secret: 1', ");
+  while (message.size() < size) message += word;
+  message += "\n";
+  const std::string others = "[8] FATAL:  no room\n[9] LOG:  checkpoint starting\n12:00 P00   WARN: it is slow\n";
+  std::string log;
+  for (std::size_t at = 0; at < message.size(); at += 4'096) log += message.substr(at, 4'096) + others;
+  const std::string kept = stderr_without_statements(log);
+  RC_ASSERT(!kept.contains("ecret") && !kept.contains("secre"));
+  RC_ASSERT(kept.ends_with(others));
+}
+
+TEST(LogRedaction, KeepsAnyLineOfAnotherProgramWhereNothingCanBeTorn) {
+  const std::string log = "[7] LOG:  starting\nSegmentation fault\n";
+  EXPECT_EQ(stderr_without_statements(log), log);
+}
+
 RC_GTEST_PROP(LogRedaction, NoStatementCanPassForAMessage, ()) {
   std::string log = *rc::gen::element<std::string>("[7] LOG:  duration: 1.0 ms  statement: ", "[7] STATEMENT:  ");
   const auto part = rc::gen::element<std::string>("\n\t", "FATAL:  ", "LOG:  ", "HINT:  ", "secret", " ", "\"");
