@@ -8,6 +8,7 @@
 #include "routers/connections.hpp"
 #include "routers/followed_pooler.hpp"
 #include "routers/open_side.hpp"
+#include "system/silent_peers.hpp"
 
 namespace matriarch::routers {
 namespace {
@@ -17,7 +18,7 @@ using model::RouterKind;
 using Moment = std::chrono::steady_clock::time_point;
 
 constexpr auto kBetweenLooks = 100ms, kWhileSuccessorIsDue = 20ms;
-constexpr auto kAfterFailure = 3s, kLongestLag = 10s, kForFirstLines = 3s;
+constexpr auto kAfterFailure = 3s, kLongestLag = 10s, kForFirstLines = 3s, kDeadAfter = 30s;
 
 Moment steady_now() {
   return std::chrono::steady_clock::now();
@@ -44,6 +45,10 @@ class Follower {
     if (memory_) note("memory of members", memory_->update(members_document(monitor_.cluster())));
     if (what_.router == RouterKind::kDirect) {
       for (const model::HostPort& server : monitor_.silent_servers()) note("attempts", end_attempts_at(server));
+    } else if (what_.router && steady_now() >= looks_for_dead_clients_at_) {
+      looks_for_dead_clients_at_ = steady_now() + kDeadAfter / 2;
+      note("dead clients", end_dead_clients(what_.port));
+      if (what_.router == RouterKind::kHaproxy) note("dead readers", end_dead_clients(what_.port + 1));
     }
   }
 
@@ -55,6 +60,23 @@ class Follower {
     const std::string wrong = result ? "" : result.error();
     if (std::exchange(troubles_[subject], wrong) != wrong && !result) client_.caution("Error: {}", wrong);
     return result.has_value();
+  }
+
+  // The server sees only the router, whose keep-alives rest while an answer is on its way: as in
+  // postgres/health/dead_clients.hpp.
+  model::Result<void> end_dead_clients(std::uint16_t port) {
+    if (!pooler_ && !may_end_connections()) return {};
+    const auto silent = system::silent_peers(port, kDeadAfter);
+    if (!silent) return std::unexpected(silent.error().message());
+    std::vector<model::HostPort> peers;
+    for (const system::SilentPeer& peer : *silent) peers.push_back({peer.address, peer.port});
+    if (peers.empty()) return {};
+    client_.tell("ending {} clients whose hosts answer no more, such as {}", peers.size(), peers.front().host);
+    if (pooler_) return pooler_->console().end_clients_from(peers);
+    for (const model::HostPort& peer : peers) {
+      if (auto ended = end_connection_from(peer, port); !ended) return ended;
+    }
+    return {};
   }
 
   // For rest/followers.cpp.
@@ -202,7 +224,7 @@ class Follower {
   std::optional<FollowedPooler> pooler_;
   std::optional<AdmittedClients> clients_;
   bool is_closed_by_name_ = false;
-  Moment began_at_ = steady_now(), was_true_at_ = began_at_;
+  Moment began_at_ = steady_now(), was_true_at_ = began_at_, looks_for_dead_clients_at_ = began_at_ + kDeadAfter;
   std::map<Step, Moment> rests_until_;
   std::map<std::string, std::string> troubles_;
 };

@@ -120,6 +120,13 @@ model::Result<void> PoolerConsole::end_clients(const model::ConsoleTable& client
   return {};
 }
 
+model::Result<void> PoolerConsole::end_clients_from(const std::vector<model::HostPort>& peers) {
+  auto clients = ask("SHOW CLIENTS");
+  if (!clients) return std::unexpected(clients.error());
+  std::erase_if(*clients, [&](const model::ConsoleRow& row) { return !std::ranges::contains(peers, peer_in(row)); });
+  return end_clients(*clients);
+}
+
 model::Result<void> PoolerConsole::free_clients_at(const std::vector<model::HostPort>& servers,
                                                    const model::HostPort& primary,
                                                    const std::vector<std::string>& readers) {

@@ -41,6 +41,8 @@ class PoolerConsole {
                                       const std::vector<std::string>& readers);
   // Ends the clients of these users, but for those that have a session of their own: PostgreSQL would leave them too.
   model::Result<void> end_clients_of(const std::set<std::string>& users);
+  // Ends the clients that come from there. Before 1.24 it needs CAP_NET_ADMIN.
+  model::Result<void> end_clients_from(const std::vector<model::HostPort>& peers);
 
  private:
   model::Result<void> end_clients(const model::ConsoleTable& clients);
