@@ -204,15 +204,25 @@ asio::awaitable<Welcome> knock(Site& site) {
 }
 
 // A postmaster that is stopped, or stuck, leaves the connections it has to their backends: they go on answering.
+// A knock costs it a process. One that has slept since the last has got stuck in nothing and turned nobody away, so
+// it is asked as seldom as a standby's.
 asio::awaitable<void> watch_connecting(std::shared_ptr<Site> site, ProcessId process) {
   constexpr model::Milliseconds kStormPasses{10'000};
   model::Instant forked_at = boot_now();
   bool cannot_fork = false;
+  std::uint64_t sleeps_after_knock = 0;
   for (int beat = 0; site->postmaster.is(process) && !site->closed; ++beat) {
-    constexpr int kBeatsOfStandby = 5;
+    constexpr int kBeatsWhenCalm = 5;
+    constexpr model::Milliseconds kKnockDiesAway{50};  // the end of its process wakes the postmaster once more
+    model::Milliseconds until_next_beat = site->settings->dynamic.timing.loop_wait;
     const bool has_failed = std::exchange(cannot_fork, false);
     const bool may_write = site->board.now().is_primary || site->board.now().role == model::PostgresRole::kPromoted;
-    if ((may_write || has_failed || beat % kBeatsOfStandby == kBeatsOfStandby - 1) && site->board.now().state == model::PostgresState::kRunning) {
+    const auto may_be_stuck = [&] {
+      const auto seen = system::process_stat(process.pid);
+      return site->board.now().unanswered > 0 || !seen || seen->state != 'S' || sleeps_after_knock == 0 ||
+             system::times_asleep(process.pid) != sleeps_after_knock;
+    };
+    if (((may_write && may_be_stuck()) || has_failed || beat % kBeatsWhenCalm == kBeatsWhenCalm - 1) && site->board.now().state == model::PostgresState::kRunning) {
       const model::Instant began = boot_now();
       Conninfo address = to_address(local_address(*site->settings, site->postmaster.file, !site->postmaster.file.socket_directory.empty()));
       const Reception reception = co_await knock_without_a_word(std::move(address), deadline_in(model::kConnectionPatience));
@@ -227,11 +237,16 @@ asio::awaitable<void> watch_connecting(std::shared_ptr<Site> site, ProcessId pro
         });
         site->board.tell(is_silent ? "takes no connections" : "takes connections again");
       }
+      if (may_write && reception == Reception::kAnswer) {
+        co_await sleep_for(kKnockDiesAway);
+        until_next_beat -= kKnockDiesAway;
+        sleeps_after_knock = system::times_asleep(process.pid);
+      }
     }
     if (!cannot_fork) forked_at = boot_now();
     const char* says = boot_now() < forked_at + kStormPasses ? "" : "PostgreSQL cannot start a process for a session";
     note_troubles(*site, model::Topic::kProcesses, {{model::TroubleKind::kCannotFork, says}});
-    co_await sleep_for(site->settings->dynamic.timing.loop_wait);
+    co_await sleep_for(until_next_beat);
   }
 }
 
