@@ -329,8 +329,8 @@ class Intended(NamedTuple):
 
 NO_GROUPS = "there is no Citus yet, so no --group (docs/reference/compatibility.md)"
 CLICK = "an interrupted question ends its own line first, as in newer versions of click, the library of Patroni's tool"
-OUR_COMMANDS = """backup checks clear commands config create doctor drain events generate hash-password hba import invite join leave maintenance member migrate
-operation read-only report restore rolling-restart rotate-password rotate-secrets route rules site status store tls upgrade-major upgrade-minor wait what-if why why-no-leader""".split()
+OUR_COMMANDS = """backup checks clear commands config create doctor drain events generate hash-password hba import invite join leave logs maintenance member migrate
+operation read-only report restore rolling-restart rotate-password rotate-secrets route rules site status store tls top upgrade-major upgrade-minor wait what-if why why-no-leader""".split()
 NO_TRACEBACK = "one line that says what is wrong; the exit code is Patroni's"
 
 INTENDED = (
