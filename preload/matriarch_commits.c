@@ -7,6 +7,7 @@
 #include "access/xlog.h"
 #include "access/xloginsert.h"
 #include "catalog/pg_control.h"
+#include "doubt.h"
 #include "fmgr.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
@@ -291,6 +292,7 @@ void _PG_init(void) {
   DefineCustomStringVariable("matriarch.members", "The names that only a member may stream under.", NULL, &members, "",
                              PGC_SIGHUP, GUC_NOT_IN_SAMPLE, NULL, name_stranger, NULL);
   define_pool_guard();
+  refuse_logins_in_doubt();
   // Added on the command line, we leave the list again: it would differ from the files at each reload, and be copied.
   if (site_libraries != NULL) SetConfigOption("shared_preload_libraries", site_libraries, PGC_POSTMASTER, PGC_S_ARGV);
 

@@ -409,6 +409,7 @@ class AgentProgram {
     agent_->set_has_asked_other_site(false);
     steps_->begin_liaison([this] { agent_->set_has_asked_other_site(true); });
     second_store_.emplace(configuration_, store_place("next store: "), world, *agent_, *postmaster_, journal_);
+    (void)doubt_file_.read();  // so that the last agent's is taken back
     if (auto left = restart_file_.read()) agent_->inherit_restart(std::move(*left));
     if (const auto left = sync_file_.read()) agent_->inherit_sync(*left);
     board_.on_publish([this] {
@@ -417,6 +418,8 @@ class AgentProgram {
       const auto& restart = snapshot->decision.memory.scheduled_restart;
       restart_file_.keep(restart ? boost::json::value(model::to_json(*restart)) : nullptr);
       sync_file_.keep(agent::LastSync::note_of(snapshot->seen));
+      const auto lease_end = std::chrono::floor<model::Milliseconds>(snapshot->seen.lease.valid_until.time_since_epoch());
+      doubt_file_.keep(snapshot->decision.memory.primary.may_be_replaced ? boost::json::value(lease_end.count()) : nullptr);
       if (is_to_begin_anew_) asio::post(main_, [this] { begin_anew_if_idle(); });
     });
     asio::co_spawn(keeping_.executor(), keeper_->run(), [this](std::exception_ptr thrown) {
@@ -545,6 +548,7 @@ class AgentProgram {
   NodeHistory history_{configuration_.source(), settings_, journal_};
   settings::CacheWriter cache_{settings_->postgresql.data_dir, [this](const auto& complaint) { journal_.log(Level::kWarning, settings::to_text(complaint)); }};
   runtime::NoteFile restart_file_{run_directory_ + "/scheduled_restart.json", journal_}, sync_file_{run_directory_ + "/last_sync.json", journal_};
+  runtime::NoteFile doubt_file_{run_directory_ + "/doubt.json", journal_};  // for preload/doubt.c
   runtime::Board board_;
   asio::io_context main_{1};
   Loop keeping_, api_loop_;

@@ -75,6 +75,31 @@ def test_a_primary_that_is_cut_off_fails_its_health_checks(build, store):
 
 
 @needs_root
+def test_a_primary_that_may_be_replaced_sends_new_sessions_on(build):
+    settings = takeover_settings()["matriarch"] | {"protect_commits": True}
+    with running(build, "etcd", matriarch=settings) as (herd, primary, client):
+        primary.query("CREATE ROLE app LOGIN PASSWORD 'secret'")
+
+        def log_in(hosts):
+            """From the primary's own host, which stands for one that still reaches it."""
+            dsn = f"host={','.join(node.host for node in hosts)} port={','.join(str(node.postgres_port) for node in hosts)} user=app password=secret dbname=postgres"
+            return system.run([*primary.place.command_prefix, system.POSTGRES_BIN / "psql", f"{dsn} connect_timeout=2", "-XAtc", "SELECT inet_server_addr()"])
+
+        assert log_in([primary]).stdout.strip() == primary.host
+        herd.cut_off(primary)
+        successor = successor_of(primary, client)
+        wait_for_line(primary, "another member may have taken over")
+        system.wait_until(lambda: "cut off from its cluster" in log_in([primary]).stderr, 3, "the login is refused")
+        assert f'"{successor.host}"' in log_in([primary, successor]).stderr, "libpq has not tried its next host"
+        herd.bring_back(primary)
+        assert herd.wait_ready() is successor
+        assert log_in([primary]).stdout.strip() == primary.host
+        herd.do("switchover", "--force", "--candidate", herd.candidate().name)
+        herd.wait_ready()
+        assert [log_in([node]).stdout.strip() for node in herd.nodes] == [node.host for node in herd.nodes]
+
+
+@needs_root
 def test_nobody_returns_to_the_fenced_primary_by_tag_reload_or_restart(build):
     with running(build, "etcd", synchronous_mode="quorum") as (herd, primary, client):
         other = herd.replicas()[0]
