@@ -26,9 +26,28 @@ bool ends_a_process(const LogMessage& message) {
   return message.label == "FATAL" || message.label == "PANIC";
 }
 
+// Any other error may have values without quotes, as those of RAISE do.
+bool is_about_the_server(std::string_view error) {
+  constexpr std::array<std::string_view, 14> kBeginnings{"could not open file ",
+                                                         "could not read block",
+                                                         "could not write ",
+                                                         "could not extend file ",
+                                                         "could not access file ",
+                                                         "invalid page ",
+                                                         "requested WAL ",
+                                                         "requested starting point ",
+                                                         "replication slot ",
+                                                         "out of memory",
+                                                         "out of shared memory",
+                                                         "deadlock detected",
+                                                         "canceling ",
+                                                         "duplicate key "};
+  return std::ranges::any_of(kBeginnings, [&](std::string_view beginning) { return error.starts_with(beginning); });
+}
+
 std::string harmless_text(const LogMessage& message) {
   if (ends_a_process(message)) return message.text;
-  if (message.label == "ERROR") return up_to_any(message.text, {"\"", "'", "»", "«", "„", "“", "\n"});
+  if (message.label == "ERROR" && is_about_the_server(message.text)) return up_to_any(message.text, {"\"", "'", "\n"});
   const bool is_of_session = message.prefix.contains('@');
   if (is_of_session || (message.label != "LOG" && message.label != "WARNING")) return std::string(kLeftOut);
   // The prefix may not tell a session. In every language, two blanks follow the duration of a slow statement.
