@@ -61,9 +61,10 @@ SystemResult<std::vector<LogFile>> list_log_files(const std::string& directory) 
 }
 
 SystemResult<void> LogFileWriter::append(std::string_view& lines) {
-  struct stat file{};
-  const bool has_room = file_ && ::fstat(file_.get(), &file) == 0 && file.st_nlink > 0 &&
-                        static_cast<std::uint64_t>(file.st_size) + lines.size() <= most_of_a_file();
+  struct stat file{}, named{};
+  const bool has_its_name =
+      file_ && ::fstat(file_.get(), &file) == 0 && ::stat(path_.c_str(), &named) == 0 && file.st_ino == named.st_ino;
+  const bool has_room = has_its_name && static_cast<std::uint64_t>(file.st_size) + lines.size() <= most_of_a_file();
   if (auto opened = has_room ? SystemResult<void>() : open_with_room_for(lines.size()); !opened) return opened;
   for (std::size_t written = 0; written < lines.size();) {
     const ssize_t done = ::write(file_.get(), lines.data() + written, lines.size() - written);
@@ -105,6 +106,7 @@ SystemResult<void> LogFileWriter::open_with_room_for(std::size_t bytes) {
   Fd file(::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
   if (!file || ::fchmod(file.get(), 0600 | (directory.st_mode & S_IRGRP)) != 0) return failed("open", path);
   file_ = std::move(file);
+  path_ = path;
   return {};
 }
 

@@ -29,7 +29,7 @@ std::string path_of_log_file(const std::string& directory, std::uint64_t number)
 SystemResult<std::vector<LogFile>> list_log_files(const std::string& directory);
 
 // The directory is made if it is missing. Files are for our user alone, and for the group if that may read the
-// directory. They may be removed or emptied at any time, and two writers may overlap.
+// directory. They may be removed, renamed or emptied at any time, and two writers may overlap.
 class LogFileWriter {
  public:
   explicit LogFileWriter(LogPlace place) : place_(std::move(place)) {}
@@ -43,6 +43,7 @@ class LogFileWriter {
   SystemResult<void> remove_oldest(const std::vector<LogFile>& full) const;
 
   LogPlace place_;
+  std::string path_;
   Fd file_;
 };
 

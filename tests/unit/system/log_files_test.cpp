@@ -103,6 +103,14 @@ TEST(LogFiles, AReaderLearnsThatRotationHasOvertakenIt) {
   EXPECT_TRUE(read_log_page(log.directory, first.next, "").value().has_gap);
 }
 
+TEST(LogFiles, GoOnAfterLogrotateHasRenamedTheNewest) {
+  LogOnDisk log;
+  log.append(stamp_at(1) + " before\n");
+  fs::rename(path_of_log_file(log.directory, 1), path_of_log_file(log.directory, 1) + ".1");
+  log.append(stamp_at(2) + " after\n");
+  EXPECT_EQ(log.read(), stamp_at(2) + " after\n");
+}
+
 TEST(LogFiles, HalfALineFromAPowerCutStaysApart) {
   LogOnDisk log;
   fs::create_directory(log.directory);
