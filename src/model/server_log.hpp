@@ -36,7 +36,7 @@ inline constexpr std::array<UsualParameter, 4> kDeadClientParameters{{
     {"tcp_keepalives_idle", "15"},
     {"tcp_keepalives_interval", "5"},
     {"tcp_keepalives_count", "3"},
-    {"client_connection_check_interval", "5s", 14},
+    {"client_connection_check_interval", "15s", 14},  // each check logs a session's wait for a lock again
 }};
 
 // The body of POST /matriarch/logs. The first question names a time or nothing, each later one the last answer's place.
