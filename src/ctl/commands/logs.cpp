@@ -34,7 +34,9 @@ std::optional<model::WallTime> moment_of_log(const Context& context, const Argum
   if (!text) return std::nullopt;
   if (seconds_in(*text)) return context.wall_now() - duration_of(arguments, option, text, {});
   const auto time = parse_schedule(*text, context.wall_now());
-  if (!time) arguments.fail(fmt::format("Invalid value for '{}': {}", option, time.error()));
+  if (!time)
+    arguments.fail(fmt::format("Invalid value for '{}': {}. Write it as 2h, 03:10 or '2030-03-04 03:10 UTC'.", option,
+                               time.error()));
   const std::optional<model::WrittenTime>& written = *time;
   return written ? written->at : context.wall_now();
 }
