@@ -24,7 +24,7 @@ enum class SessionColumn {
   kClient,
   kState,
   kWaitEvent,
-  kWaitsForLock,
+  kSomebodyWaits,  // also a parallel worker
   kStateSeconds,
   kTransactionSeconds,
   kHoldsBackVacuum,
@@ -36,7 +36,8 @@ enum class SessionColumn {
 constexpr std::string_view kSessionsQuery = R"({briefly}
 SELECT pid::bigint, CASE backend_type WHEN 'client backend' THEN 'client' END, NULLIF(backend_type, 'client backend'),
     to_char(COALESCE(xact_start, backend_start), 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"'), usename, datname, application_name,
-    host(client_addr), state, wait_event, wait_event_type = 'Lock', floor(extract(epoch FROM now() - state_change)),
+    host(client_addr), state, wait_event, EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE wait_event_type = 'Lock'),
+    floor(extract(epoch FROM now() - state_change)),
     floor(extract(epoch FROM now() - xact_start)),
     (backend_xid IS NOT NULL OR backend_xmin IS NOT NULL) AND pid NOT IN (SELECT pid FROM pg_stat_get_progress_info('VACUUM'))
       AND (NOT pg_is_in_recovery() OR current_setting('hot_standby_feedback')::bool),
@@ -48,20 +49,24 @@ UNION ALL SELECT -transaction::text::bigint, 'prepared', gid, to_char(prepared, 
     floor(extract(epoch FROM now() - prepared)), true, NULL
   FROM pg_prepared_xacts)";
 
-// A row for each wait: pid, type, mode, seconds, and the keys of its blockers.
+// A row for each wait: pid, type, mode, seconds, and the keys of its blockers. A parallel worker's counts as its
+// leader's.
 //
 // pg_blocking_pids() stops the lock manager for a time that grows with the square of the queue. So it is called only
 // for the first of those who want the same lock in the same mode: whoever blocks him blocks them all. It tells of a
 // prepared transaction only by a 0. That is found by its locks, and the table "Conflicting Lock Modes" of the manual.
+// It does not know the startup process, which alone asks for the strongest lock on a standby.
 constexpr std::string_view kWaitsQuery = R"({briefly}
 WITH locks AS MATERIALIZED (
   SELECT pid, granted, locktype, mode, virtualtransaction, transactionid, {since} AS since,
-      (locktype, database, relation, page, tuple, virtualxid, transactionid, classid, objid, objsubid)::text AS tag,
+      {tag} AS tag,
       array_position(ARRAY['AccessShareLock', 'RowShareLock', 'RowExclusiveLock', 'ShareUpdateExclusiveLock', 'ShareLock',
         'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock'], mode) AS strength
     FROM pg_lock_status() l WHERE NOT granted OR pid IS NULL),
 queues AS MATERIALIZED (
-  SELECT tag, strength, pg_blocking_pids((array_agg(pid ORDER BY since))[1]) AS pids
+  SELECT tag, strength, pg_blocking_pids((array_agg(pid ORDER BY since))[1]) || CASE WHEN pg_is_in_recovery() AND strength = 8 THEN
+      ARRAY(SELECT DISTINCT l.pid FROM pg_lock_status() l JOIN pg_stat_get_activity(NULL) a USING (pid)
+        WHERE l.granted AND a.backend_type = 'client backend' AND {tag} = locks.tag) END AS pids
     FROM locks WHERE NOT granted GROUP BY tag, strength),
 blockers AS MATERIALIZED (
   SELECT tag, strength, concat_ws(' ', NULLIF(array_to_string(array_remove(pids, 0), ' '), ''), CASE WHEN 0 = ANY (pids) THEN
@@ -70,8 +75,13 @@ blockers AS MATERIALIZED (
           (ARRAY['8', '78', '5678', '45678', '34678', '345678', '2345678', '12345678'])[q.strength], held.strength::text) > 0)
       END) AS keys
     FROM queues q)
-SELECT pid, locktype, mode, floor(extract(epoch FROM now() - since)), keys
-  FROM locks JOIN blockers USING (tag, strength) WHERE NOT granted)";
+SELECT COALESCE(workers.leader, pid), locktype, mode, floor(extract(epoch FROM now() - since)), keys
+  FROM locks JOIN blockers USING (tag, strength) LEFT JOIN (SELECT pid, (to_jsonb(a) ->> 'leader_pid')::int AS leader
+    FROM pg_stat_get_activity(NULL) a WHERE backend_type = 'parallel worker') workers USING (pid)
+  WHERE NOT granted)";
+
+constexpr std::string_view kLockTag =
+    "(locktype, database, relation, page, tuple, virtualxid, transactionid, classid, objid, objsubid)::text";
 
 // PostgreSQL 13 does not tell when a wait began.
 constexpr std::string_view kWaitStart = "waitstart",
@@ -131,10 +141,10 @@ asio::awaitable<QueryResult<SeenSessions>> read_sessions(Site& site, Sessions wh
   for (const Row& row : *sessions) {
     const SessionKey key = to_number<SessionKey>(row.front().value_or("")).value_or(0);
     seen.all[key] = activity_in(row, key);
-    somebody_waits |= row.at(static_cast<std::size_t>(SessionColumn::kWaitsForLock)) == "t";
+    somebody_waits |= row.at(static_cast<std::size_t>(SessionColumn::kSomebodyWaits)) == "t";
   }
   if (!somebody_waits) co_return seen;
-  sql = fmt::format(fmt::runtime(kWaitsQuery), fmt::arg("briefly", kBriefly),
+  sql = fmt::format(fmt::runtime(kWaitsQuery), fmt::arg("briefly", kBriefly), fmt::arg("tag", kLockTag),
                     fmt::arg("since", site.version() >= 140000 ? kWaitStart : kQueryStart));
   const auto waits = co_await site.session.query(std::move(sql), site.tool_deadline());
   if (!waits) co_return std::unexpected(waits.error());

@@ -39,7 +39,8 @@ UNION ALL SELECT 'slot', slot_name::text, age(catalog_xmin)::text, NULL, active:
     AND age(catalog_xmin) > LEAST(GREATEST(current_setting('vacuum_freeze_min_age')::int, 100000), 50000000)
 UNION ALL SELECT 'load', 'load', json_build_object('connections', count(*),
     'max_connections', current_setting('max_connections')::int,
-    'waiting_for_locks', count(*) FILTER (WHERE wait_event_type = 'Lock'),
+    'waiting_for_locks', (SELECT count(DISTINCT COALESCE((to_jsonb(a) ->> 'leader_pid')::int, pid)) FROM pg_stat_get_activity(NULL) a
+      WHERE wait_event_type = 'Lock' AND backend_type IN ('client backend', 'parallel worker', 'startup')),
     'oldest_transaction_seconds', GREATEST(0, extract(epoch FROM now()
       - LEAST(min(xact_start), (SELECT min(prepared) FROM pg_prepared_xact())))::bigint),
     'transaction_id_age', (SELECT max(age(datfrozenxid)) FROM pg_database))::text, NULL, NULL

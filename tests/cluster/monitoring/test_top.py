@@ -117,6 +117,21 @@ def test_a_pile_up_behind_a_pooler_is_named_and_the_advice_ends_it(way, herd, se
     wait_until_gone(herd, "lock_queue")
 
 
+def test_the_wait_of_a_parallel_worker_is_its_leaders(herd, sessions):
+    sessions.node.query("CREATE TABLE rates AS SELECT 1 AS rate",
+                        "CREATE FUNCTION rate(int) RETURNS int LANGUAGE plpgsql PARALLEL SAFE AS 'BEGIN RETURN (SELECT rate FROM rates); END'")
+    [(setting,)] = sessions.node.query("SELECT name FROM pg_settings WHERE name IN ('force_parallel_mode', 'debug_parallel_query')")
+    root = sessions.open().begin("LOCK rates")
+    reports = [sessions.open().send(f"SET {setting} = on; SELECT rate(id) FROM orders") for _ in range(2)]
+    sessions.wait_until_blocked(2)
+    assert sessions.node.query("SELECT DISTINCT backend_type FROM pg_stat_activity WHERE wait_event_type = 'Lock'") == [("parallel worker",)]
+    assert queue_of(herd, 2)["sessions"][0]["pid"] == root.pid
+    cause = finding(herd, "lock_queue", f"has 2 sessions that wait for locks behind session {root.pid} ")
+    sessions.node.query(cause["steps"][0]["sql"])
+    assert [report.finish().cursor.fetchall() for report in reports] == [[(1,)]] * 2
+    wait_until_gone(herd, "lock_queue")
+
+
 def test_a_root_that_works_is_spared_and_the_statement_that_waits_for_it_is_ended(herd, sessions):
     report = sessions.open().begin("SELECT * FROM orders").send("SELECT pg_sleep(600)")
     alter, *readers = sessions.pile_up("orders", readers=2)
