@@ -4,6 +4,7 @@
 #include <fmt/ostream.h>
 
 #include "checks/reach.hpp"
+#include "client/configuring/read_only.hpp"
 #include "ctl/asking/arguments.hpp"
 #include "ctl/asking/durations.hpp"
 #include "ctl/asking/interrupt.hpp"
@@ -83,6 +84,8 @@ void choose_candidate(Context& context, const Cluster& cluster, const std::strin
   if (!order.candidate && !order.is_switchover()) throw Failure{"Failover could be performed only to a specific candidate"};
   if (!order.candidate || std::find(names.begin(), names.end(), *order.candidate) != names.end()) return;
   if (*order.candidate == leader_of(cluster)) throw Failure{fmt::format("Member {} is already the leader of cluster {}", *order.candidate, cluster_name)};
+  if (client::read_only_members(cluster).contains(model::MemberName(*order.candidate)))
+    throw Failure{fmt::format("Member {0} is read-only, and never leads: first run `{1} read-only {0} off`", *order.candidate, context.invocation())};
   throw Failure{fmt::format("Member {} does not exist in cluster {}{} or is tagged as nofailover", *order.candidate, cluster_name, in_site)};
 }
 
