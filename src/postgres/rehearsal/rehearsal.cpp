@@ -22,6 +22,7 @@
 #include "postgres/rehearsal/spot_check.hpp"
 #include "postgres/rehearsal/transaction_ids.hpp"
 #include "postgres/rehearsal/trial.hpp"
+#include "postgres/slots/absent_readers.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -173,6 +174,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     trials.spot_check.end(std::move(probed), steady_now());
     if (seen) publish(seen->access_stamp);
     if (seen) co_await end_overlong_reports(*site_);
+    if (seen && std::exchange(freed_vacuum_in_round_, round_) != round_) co_await free_vacuum_of_absent_readers(*site_);
     trials.census.begin({}, steady_now());
     std::optional<Probed> counted;
     if (seen) counted = co_await take_census(*site_, *cluster, in_role_for);
@@ -275,7 +277,8 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
   bool virtual_ip_waits_ = false;
   std::vector<std::string> mistakes_in_file_;
   Deadline spot_checked_at_, next_round_ = deadline_in(Trial::kPeriod);
-  std::uint64_t round_ = 0;     // a new one makes everything due
+  std::uint64_t round_ = 0;  // a new one makes everything due
+  std::uint64_t freed_vacuum_in_round_ = 0;
   std::uint64_t answered_ = 0;  // the count of asked_ before the last spot check
   Event stirred_, asked_, progressed_;
   std::shared_ptr<Trials> trials_ = std::make_shared<Trials>();

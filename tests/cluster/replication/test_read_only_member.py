@@ -3,6 +3,7 @@ import psycopg2
 import pytest
 from herd import system
 from herd.cluster import Herd
+from herd.locks import Sessions
 
 ROWS = 20_000
 HELD_ROWS = "SELECT age(xmin) FROM pg_replication_slots WHERE slot_name = 'n3'"
@@ -44,9 +45,9 @@ def test_the_leader_and_the_last_standby_keep_their_role(herd):
     assert "--before-join" in herd.says("read-only", "n4", "on", code=1)
     herd.do("read-only", "n3", "on")
     assert "no standby could take over" in herd.says("read-only", other.name, "on", code=1)
-    assert herd.do("read-only") == "n3: read-only, for reports of up to 4 h 0 min\n"
+    assert herd.do("read-only") == "n3: read-only, for reports of up to 4 h\n"
     assert herd.candidate() is other
-    herd.expect(1, "switchover", "--candidate", "n3", "--force")
+    assert "read-only n3 off" in herd.says("switchover", "--candidate", "n3", "--force", code=1)
 
 
 def test_a_report_outlasts_vacuum_a_lock_and_a_switchover(herd):
@@ -70,6 +71,36 @@ def test_a_report_outlasts_vacuum_a_lock_and_a_switchover(herd):
     report[0].connection.close()
     system.wait_until(lambda: reader.query("SELECT min(amount) FROM sales") == [(3,)], 90, "it catches up")
     herd.wait_healthy(90)
+
+
+def test_readers_behind_replay_are_told_of_the_report_that_it_waits_for(herd):
+    reader = herd.nodes[2]
+    with Sessions(reader) as sessions:
+        report = sessions.open().begin("SELECT count(*) FROM sales")
+        later = [sessions.open() for _ in range(2)]
+        herd.leader().query("ALTER TABLE sales ADD remark text")
+        sessions.wait_until_blocked(1)
+        for session in later:
+            session.send("SELECT count(*) FROM sales")
+        cause = system.wait_until(lambda: herd.causes().get("lock_queue"), 60, lambda: herd.ctl("status").stdout, every_s=1)
+        assert f"behind session {report.pid} " in cause["text"]
+        assert reader.query(cause["steps"][0]["sql"]) == [(True,)]
+        assert [session.finish().cursor.fetchone() for session in later] == [(ROWS,)] * 2
+
+
+def test_while_it_is_away_it_holds_back_no_vacuum_and_its_wal_is_kept(herd):
+    reader, primary = herd.nodes[2], herd.leader()
+    slot = "SELECT xmin IS NULL, active, restart_lsn FROM pg_replication_slots WHERE slot_name = 'n3'"
+    begin_report(reader)
+    system.wait_until(lambda: not primary.query(slot)[0][0], 30, "its slot has an xmin")
+    reader.kill_everything()
+    system.wait_until(lambda: not primary.query(slot)[0][1], 30, "its stream has ended")
+    [(_, _, kept_from)] = primary.query(slot)
+    primary.query("UPDATE sales SET amount = 4", "SELECT pg_switch_wal()", "CHECKPOINT")
+    system.wait_until(lambda: primary.query(slot) == [(True, False, kept_from)], 90, lambda: f"vacuum is free: {primary.query(slot)}", every_s=1)
+    reader.start()
+    herd.wait_healthy(90)
+    assert reader.query("SELECT min(amount) FROM sales") == [(4,)]
 
 
 def test_a_report_past_the_limit_is_ended_and_the_primary_vacuums_again(herd):

@@ -1,0 +1,55 @@
+#include "postgres/slots/absent_readers.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "postgres/formats/local_address.hpp"
+#include "postgres/formats/member_names.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+// No function clears a slot's xmin, and a new slot would lack the WAL. So this does what a standby does when its
+// feedback is switched off: the manual, "Streaming Replication Protocol", "Hot standby feedback message".
+asio::awaitable<QueryResult<void>> clear_xmin(Site& site, std::string slot) {
+  constexpr std::size_t kTimeAndTwoIdsWithEpochs = 24;
+  const Deadline deadline = site.tool_deadline();
+  const auto opened =
+      co_await Connection::open(local_replication_conninfo(*site.settings, site.postmaster.file), deadline);
+  if (!opened) co_return std::unexpected(opened.error());
+  Connection& sender = **opened;
+  const auto identity = co_await sender.query("IDENTIFY_SYSTEM", deadline);
+  if (!identity) co_return std::unexpected(identity.error());
+  const std::string end_of_wal = identity->at(0).at(2).value_or("");
+  auto done = co_await sender.begin_copy(
+      fmt::format("START_REPLICATION SLOT {} PHYSICAL {}", sender.identifier(slot), end_of_wal), deadline);
+  if (done) done = co_await sender.write_copy('h' + std::string(kTimeAndTwoIdsWithEpochs, '\0'), deadline);
+  if (done) done = co_await sender.write_copy("", deadline);
+  // The end of its own stream tells that it has read ours.
+  while (done) {
+    const auto more = co_await sender.read_copy(deadline);
+    if (!more) co_return std::unexpected(more.error());
+    if (more->empty()) break;
+  }
+  co_return done;
+}
+
+}  // namespace
+
+asio::awaitable<void> free_vacuum_of_absent_readers(Site& site) {
+  const auto settings = site.settings;
+  for (const auto& [name, longest_report] : settings->dynamic.read_only) {
+    const auto holds_back = [slot = model::slot_name_of(name)](const SlotRow& row) {
+      return row.name == slot && !row.logical && !row.active && row.has_xmin;
+    };
+    if (!site.observed.status || std::ranges::none_of(site.observed.status->slots, holds_back)) continue;
+    const auto cleared = co_await clear_xmin(site, model::slot_name_of(name));
+    if (cleared)
+      site.info(fmt::format("{} does not stream, so vacuum keeps no rows for its reports", name));
+    else
+      site.warn(fmt::format("the slot of {} goes on holding back vacuum: {}", name, cleared.error().what));
+  }
+}
+
+}  // namespace matriarch::postgres
