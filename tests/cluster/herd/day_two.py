@@ -75,12 +75,17 @@ class DayTwo(Herd):
     @contextlib.contextmanager
     def before_pgbackrest(self, line):
         """That line of shell runs before every call, with its arguments. `$real` is the program."""
-        (file := self.programs / "pgbackrest").write_text(f'#!/bin/bash\nreal=/usr/bin/pgbackrest\n{line}\nexec $real "$@"\n')
+        file = self.programs / "pgbackrest"
+        newer = file.readlink() if file.is_symlink() else None
+        file.unlink(missing_ok=True)  # or this would write into the program that it links to
+        file.write_text(f'#!/bin/bash\nreal={newer or "/usr/bin/pgbackrest"}\n{line}\nexec $real "$@"\n')
         file.chmod(0o755)
         try:
             yield
         finally:
             file.unlink()
+            if newer:
+                file.symlink_to(newer)
 
     def all_have(self, rows, version=None):
         self.wait_healthy()
