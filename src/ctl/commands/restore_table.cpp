@@ -57,27 +57,33 @@ class TableRestore {
 
   void run() {
     static_cast<operations::PrimaryFacts&>(order_.aim) = on_primary(step::kDescribePrimary, {});
-    await_archive();
+    on_primary(step::kFinishWalFile, {});
     if (!request_.has_moment) find_moment();
     plan();
     if (context_.is_dry_run()) return;
-    say_on_interrupt("The primary goes on restoring the copy, and keeps it. Repeat the command to get the table.\n");
-    const operations::RestoredCopy copy = on_primary(step::kRestoreCopy, order_);
-    say_on_interrupt(nullptr);
     try {
+      say_if_interrupted("A copy that is whole by then stays");
+      const operations::RestoredCopy copy = on_primary(step::kRestoreCopy, order_);
+      psql_ = copy.psql;
       bring_back(copy);
     } catch (const Failure& failure) {
-      throw Failure{fmt::format("{}\n{}", failure.what(), where_copy_stays(copy))};
+      throw Failure{fmt::format("{}{}", failure.what(), give_up())};
     } catch (const Aborted&) {
-      console_.say(where_copy_stays(copy));
+      console_.say("No table was restored." + give_up());
       throw;
     }
   }
 
  private:
   template <typename Request, typename Result>
+  Result on(const std::string& member, operations::Step<Request, Result> one,
+            const std::type_identity_t<Request>& request) {
+    return operations::decode<Result>(members_.run_on(member, std::string(one.name), model::encode(request)));
+  }
+
+  template <typename Request, typename Result>
   Result on_primary(operations::Step<Request, Result> one, const std::type_identity_t<Request>& request) {
-    return operations::decode<Result>(members_.run_on(members_.primary, std::string(one.name), model::encode(request)));
+    return on(members_.primary, one, request);
   }
 
   void tell_progress(const std::string& text) {
@@ -107,15 +113,6 @@ class TableRestore {
           model::parse_integer(context_.prompt().text(fmt::format("Which one (1 to {})", things.size())));
       if (number >= 1 && number <= std::ssize(things)) return things[static_cast<std::size_t>(*number - 1)];
     }
-  }
-
-  // A moment that was given may be in the archive already. A search must not miss the newest mishap.
-  void await_archive() {
-    const std::string failure = failure_of([&] { on_primary(step::kAwaitArchive, {}); });
-    if (failure.empty()) return;
-    if (!request_.has_moment)
-      throw Failure{failure + "\nThe newest WAL cannot be searched. For an earlier moment, give --to"};
-    console_.say("Warning: " + failure);
   }
 
   operations::Namesakes search() {
@@ -173,17 +170,42 @@ class TableRestore {
   }
 
   void plan() {
-    const operations::Planned planned = on_primary(step::kPlanRecovery, order_.aim);
-    if (!planned.plan) throw Failure{planned.beyond};
-    order_.aim.plan = planned.plan;
+    const operations::TablePlan planned = on_primary(step::kPlanTable, order_);
+    order_.aim.plan = planned.recovery;
+    directory_ = planned.directory;
     console_.say(fmt::format(
-        "{}\nThat makes a private copy of the cluster on {}, {}: {}, and what has been written since.\n"
+        "{}\nThat makes a private copy of the cluster on {}, in {}: {}, and what has been written since.\n"
         "The table is copied from there with its partitions, indexes, sequences and rights, but without foreign keys "
         "and triggers.\nIt gets {}; nothing is overwritten. When its rows are compared, the copy is removed.",
-        planned.plan->says, members_.primary,
-        order_.aim.directory.empty() ? "beside its data" : "in " + order_.aim.directory,
-        checks::bytes_text(planned.plan->bytes),
+        planned.recovery.says, members_.primary, directory_, checks::bytes_text(planned.recovery.bytes),
         order_.new_name.empty() ? "its own name, with _restored if that is taken" : "the name " + order_.new_name));
+    for (const std::string& publication : planned.publications)
+      console_.say(fmt::format(
+          "Warning: the publication {} takes in new tables. Its subscribers get none of the restored rows, and you may "
+          "read and drop the table. But a write to it stops a subscriber that has no table of its name, until you "
+          "create one there.",
+          model::on_one_line(publication)));
+  }
+
+  // A member that cannot be asked does not keep the table from the others.
+  void require_room(const operations::TableInCopy& table) {
+    operations::Words complaints;
+    for (const auto cluster = context_.read(members_.cluster); const auto& member : cluster->members) {
+      const std::string& name = member.first.text;
+      const bool is_primary = name == members_.primary;
+      const std::string failure = failure_of([&] {
+        if (!members_.api_urls.contains(name)) throw Failure{"its server does not run, or is Patroni's"};
+        for (const std::string& one : on(name, step::kLookForRoom, {table.size, is_primary}).complaints)
+          complaints.push_back(fmt::format("{}: {}", name, one));
+      });
+      if (!failure.empty() && is_primary) throw Failure{failure};
+      if (!failure.empty()) console_.say(fmt::format("Warning: whether {} has room is not known: {}", name, failure));
+      // One that streams from another standby is not seen at the primary.
+      if (!is_primary && member.second.is_running() && !member.second.tags.replicatefrom())
+        order_.standbys.push_back(name);
+    }
+    if (!complaints.empty())
+      throw Failure{"the table and its WAL do not fit on every member:\n" + operations::joined(complaints, "\n")};
   }
 
   void bring_back(const operations::RestoredCopy& copy) {
@@ -194,7 +216,8 @@ class TableRestore {
                                                : choose("Several tables had that name:", copy.tables, choice_in_copy);
     order_.database = table.database;
     order_.oid = table.oid;
-    say_on_interrupt("The primary goes on. The table appears whole, or not at all.\n");
+    require_room(table);
+    say_if_interrupted("`{matriarch} events` tells if the table has come back by then. If not, the copy stays");
     const operations::RestoredTable restored = on_primary(step::kBringTableBack, order_);
     say_on_interrupt(nullptr);
     console_.details()["table"] = model::encode(restored);
@@ -208,12 +231,35 @@ class TableRestore {
     for (const std::string& statement : restored.left_out) console_.say("  " + statement);
   }
 
-  std::string where_copy_stays(const operations::RestoredCopy& copy) const {
-    return console_.in_words(
-        fmt::format("The restored copy stays for another attempt. To look at it, on {0} as PostgreSQL's user:\n  {1}\n"
-                    "To remove it:\n  {{matriarch}} restore --beside {2} --member {3} --remove",
-                    members_.primary, copy.psql, model::quoted_shell_word(copy.directory),
-                    model::quoted_shell_word(members_.primary)));
+  std::string how_to_remove_copy() const {
+    return console_.in_words(fmt::format("To remove it:\n  {{matriarch}} restore --beside {} --member {} --remove",
+                                         model::quoted_shell_word(directory_),
+                                         model::quoted_shell_word(members_.primary)));
+  }
+
+  void say_if_interrupted(const std::string& what_stays) {
+    static std::string words;  // the signal may come when this object is gone
+    say_on_interrupt(nullptr);
+    words = fmt::format("{} ends the work within {} s. {} for another attempt. {}\n", members_.primary,
+                        step::kUnattendedSeconds, console_.in_words(what_stays), how_to_remove_copy());
+    say_on_interrupt(words.c_str());
+  }
+
+  // Returns the lines that tell what is left.
+  std::string give_up() {
+    operations::CopyLeft left;
+    const std::string failure = failure_of([&] { left = on_primary(step::kGiveTableUp, order_); });
+    const std::string_view again = "If the primary lacks the table when the cluster serves again, repeat the command.";
+    if (!failure.empty())
+      return fmt::format("\n{}\nThe restored copy may be left on {}. {}", again, members_.primary,
+                         how_to_remove_copy());
+    if (!left.is_primary)
+      return fmt::format("\n{} is not the primary any more, and has removed the copy. {}", members_.primary, again);
+    if (!left.stays) return {};
+    return fmt::format(
+        "\nThe restored copy stays for another attempt. {}{}",
+        psql_.empty() ? "" : fmt::format("To look at it, on {} as PostgreSQL's user:\n  {}\n", members_.primary, psql_),
+        how_to_remove_copy());
   }
 
   Context& context_;
@@ -221,6 +267,7 @@ class TableRestore {
   TableRequest request_;
   operations::TableOrder& order_;
   client::MemberSteps members_;
+  std::string directory_, psql_;  // of the copy
   std::chrono::steady_clock::time_point told_at_ = std::chrono::steady_clock::now();
 };
 

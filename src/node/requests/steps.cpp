@@ -101,6 +101,7 @@ asio::awaitable<std::optional<json::object>> Steps::run_process(json::object req
   auto write = [text = json::serialize(request)] { return postgres::TemporaryFile::create(text); };
   const auto file = co_await postgres::on_file_thread(files(), std::move(write));
   model::Result<system::CommandResult> outcome = std::unexpected(file ? std::string() : file.error());
+  const auto process = std::make_shared<pid_t>(0);
   if (file) {
     const std::string source =
         place_.configuration.path().empty() ? std::string(kEnvironment) : place_.configuration.path();
@@ -109,11 +110,23 @@ asio::awaitable<std::optional<json::object>> Steps::run_process(json::object req
       child.environment.push_back(fmt::format("{}={}", name, value));
     child.on_error_line = [watch](std::string_view line) { watch.on_progress(std::string(line)); };
     postgres::MayGoOn may_go_on;
-    if (watch.goes_on) may_go_on = [watch](pid_t) { return at_once(watch.goes_on()); };
+    if (watch.goes_on) {
+      may_go_on = [watch, process](pid_t pid) {
+        *process = pid;
+        return at_once(watch.goes_on());
+      };
+    }
     outcome = co_await postgres::run_child(files(), std::move(child), postgres::deadline_in(operations::kLongestStep),
                                            std::move(may_go_on));
   }
-  if (outcome && outcome->timed_out) co_return std::nullopt;
+  if (outcome && outcome->timed_out) {
+    auto tidy = [process] {
+      operations::remove_scratch_of(*process);
+      return postgres::Done{};
+    };
+    co_await postgres::on_file_thread(files(), std::move(tidy));
+    co_return std::nullopt;
+  }
   const auto told = outcome ? model::read_json(outcome->output) : std::nullopt;
   if (told && told->is_object()) co_return told->get_object();
   json::object news;

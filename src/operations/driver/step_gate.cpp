@@ -8,6 +8,7 @@
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "operations/driver/assignment.hpp"
+#include "operations/model/table_steps.hpp"
 
 namespace matriarch::operations {
 
@@ -49,6 +50,15 @@ std::string StepGate::what_is_waited_for() const {
   const std::string_view duration = duration_of_unending(name);
   if (duration.empty()) return fmt::format("waiting for the step {} to end", name);
   return fmt::format("the step {} must not be cut short, and takes {}", name, duration);
+}
+
+void StepGate::take_progress(Run& run, const std::string& text) {
+  if (text.starts_with(kMarkOfEvent)) {
+    const json::object event = model::read_json_object(text.substr(1), text.size());
+    journal_.event(text_at(event, "kind"), model::object_at(event, "details"));
+  } else {
+    run.news["progress"] = text;
+  }
 }
 
 bool StepGate::is_of_present_driver(const Run& run, const model::Cluster& cluster) {
@@ -112,8 +122,10 @@ asio::awaitable<void> StepGate::perform(std::shared_ptr<Run> run, View view) {
   request["store"] = encode(as_steps_see(*view));
   const bool may_be_ended = !text_at(request, "runner").empty() && duration_of_unending(name).empty();
   Host::Watch watch;
-  watch.on_progress = [run](std::string text) { run->news["progress"] = text; };
+  watch.on_progress = [this, run](const std::string& text) { take_progress(*run, text); };
   watch.goes_on = [this, view, may_be_ended] { return !may_be_ended || !is_called_off(view); };
+  if (std::ranges::contains(step::kAttended, name))
+    watch.goes_on = [run] { return ++run->unasked_seconds <= step::kUnattendedSeconds; };
   json::object news;
   if (name == step::kResetStore.name)
     news = co_await reset_store(request.at("arguments").as_object());
@@ -155,6 +167,7 @@ asio::awaitable<Answer> StepGate::tell_progress(std::string id) {
   }
   if (const auto found = runs_.find(id); found != runs_.end() && !found->second->has_ended) {
     const auto run = found->second;
+    run->unasked_seconds = 0;
     agent::Alarm alarm(executor_, clock_);
     // Takes the alarm off the list on any way out, also if the request is cancelled.
     const std::shared_ptr<void> leave(nullptr, [&](void*) { std::erase(run->waiters, &alarm); });

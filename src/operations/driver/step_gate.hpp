@@ -15,7 +15,7 @@ class Host {
  public:
   struct Watch {
     std::function<void(std::string)> on_progress;
-    std::function<bool()> goes_on;  // once it is false, the step is ended within a second, with all its processes
+    std::function<bool()> goes_on;  // is asked each second. Once it is false, the step is ended, with its processes
   };
   virtual ~Host() = default;
   // Nothing: there is no such step.
@@ -51,9 +51,11 @@ class StepGate {
     json::object request, news = {};
     bool has_ended = false;
     std::vector<agent::Alarm*> waiters = {};
+    int unasked_seconds = 0;  // counted, for a clock would also run while this agent stands still
   };
   bool is_called_off(const View& at_its_start) const;
   std::string what_is_waited_for() const;
+  void take_progress(Run& run, const std::string& text);
   static bool is_of_present_driver(const Run& run, const model::Cluster& cluster);
   boost::asio::awaitable<void> work_off_queue();
   boost::asio::awaitable<void> perform(std::shared_ptr<Run> run, View view);

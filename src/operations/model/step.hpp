@@ -13,6 +13,9 @@ enum class Guard {
   kOnData,       // while the member is held
 };
 
+// A line of a step's progress that begins with this is an event for the agent's journal: {"kind", "details"}.
+inline constexpr char kMarkOfEvent = '\x1e';
+
 struct Nothing {};
 BOOST_DESCRIBE_STRUCT(Nothing, (), ())
 

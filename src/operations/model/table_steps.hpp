@@ -1,5 +1,7 @@
-// The steps that bring one table back. All run on the primary, and need no record.
+// The steps that bring one table back. They need no record, and all but the look for room run on the primary.
 #pragma once
+
+#include <array>
 
 #include "operations/model/backup_steps.hpp"
 
@@ -55,20 +57,46 @@ struct TableOrder : WantedTable {
   Aim aim = {};               // with its plan. The copy lies in `directory` or, without one, beside the data
   std::uint32_t oid = 0;      // if it is known, it counts in place of the name
   std::string new_name = {};  // in SQL's notation; empty: its own if that is free, else with "_restored"
+  Words standbys = {};        // the table is to reach them before the copy is removed
 };
-BOOST_DESCRIBE_STRUCT(TableOrder, (WantedTable), (aim, oid, new_name))
+BOOST_DESCRIBE_STRUCT(TableOrder, (WantedTable), (aim, oid, new_name, standbys))
+
+struct TablePlan {
+  WrittenPlan recovery;
+  std::string directory;  // of the copy
+  Words publications;     // those that will take the table in
+};
+BOOST_DESCRIBE_STRUCT(TablePlan, (), (recovery, directory, publications))
+
+struct BytesInTablespace {
+  std::uint32_t tablespace = 0;  // its OID in the living cluster
+  std::uint64_t bytes = 0;
+};
+BOOST_DESCRIBE_STRUCT(BytesInTablespace, (), (tablespace, bytes))
 
 struct TableInCopy {
   std::string database, name;
   std::uint32_t oid = 0;
+  std::vector<BytesInTablespace> size = {};  // with its partitions and indexes
 };
-BOOST_DESCRIBE_STRUCT(TableInCopy, (), (database, name, oid))
+BOOST_DESCRIBE_STRUCT(TableInCopy, (), (database, name, oid, size))
+
+struct RoomForTable {
+  std::vector<BytesInTablespace> size;
+  bool is_built_here = false;
+};
+BOOST_DESCRIBE_STRUCT(RoomForTable, (), (size, is_built_here))
+
+struct FullDisks {
+  Words complaints;
+};
+BOOST_DESCRIBE_STRUCT(FullDisks, (), (complaints))
 
 struct RestoredCopy {
-  std::string directory, psql;
+  std::string psql;
   std::vector<TableInCopy> tables;  // those that the order may mean
 };
-BOOST_DESCRIBE_STRUCT(RestoredCopy, (), (directory, psql, tables))
+BOOST_DESCRIBE_STRUCT(RestoredCopy, (), (psql, tables))
 
 struct RestoredTable {
   std::string database, name;
@@ -78,11 +106,25 @@ struct RestoredTable {
 };
 BOOST_DESCRIBE_STRUCT(RestoredTable, (), (database, name, rows, partitions, indexes, sequences, warnings, left_out))
 
+// After a failure. A former primary removes its copy, for the next attempt is made on another member.
+struct CopyLeft {
+  bool is_primary = true, stays = false;
+};
+BOOST_DESCRIBE_STRUCT(CopyLeft, (), (is_primary, stays))
+
 namespace step {
 
+inline constexpr Step<Nothing> kFinishWalFile{"finish-wal-file", Guard::kOnFiles};
 inline constexpr Step<TableSearch, Namesakes> kSearchTable{"search-table", Guard::kOnFiles};
+inline constexpr Step<TableOrder, TablePlan> kPlanTable{"plan-table", Guard::kOnFiles};
 inline constexpr Step<TableOrder, RestoredCopy> kRestoreCopy{"restore-copy-for-table", Guard::kOnFiles};
+inline constexpr Step<RoomForTable, FullDisks> kLookForRoom{"look-for-room", Guard::kOnFiles};
 inline constexpr Step<TableOrder, RestoredTable> kBringTableBack{"bring-table-back", Guard::kOnFiles};
+inline constexpr Step<TableOrder, CopyLeft> kGiveTableUp{"give-table-up", Guard::kOnFiles};
+
+// No driver could go on with these, so a member ends them when their command has stopped asking how far they are.
+inline constexpr std::array kAttended{kSearchTable.name, kPlanTable.name, kRestoreCopy.name, kBringTableBack.name};
+inline constexpr int kUnattendedSeconds = 10;
 
 }  // namespace step
 }  // namespace matriarch::operations

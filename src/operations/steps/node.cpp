@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 #include <mutex>
 
@@ -26,6 +27,10 @@ std::string complaint_in(const std::string& said) {
     if (line.starts_with("WARN: ")) warnings.append(line) += '\n';
   }
   return last_lines(errors.empty() ? said : errors + last_lines(warnings, 3), 10);
+}
+
+std::string prefix_of_scratch(pid_t process) {
+  return fmt::format("matriarch-step-{}-", process);
 }
 
 }  // namespace
@@ -64,7 +69,7 @@ void run_into(const fs::path& file, Words command, Running how) {
 }
 
 Scratch::Scratch() {
-  std::string name = fs::temp_directory_path() / "matriarch-XXXXXX";
+  std::string name = fs::temp_directory_path() / (prefix_of_scratch(::getpid()) + "XXXXXX");
   if (::mkdtemp(name.data()) == nullptr) throw Failure("cannot make " + name);
   path_ = name;
 }
@@ -72,6 +77,19 @@ Scratch::Scratch() {
 Scratch::~Scratch() {
   std::error_code left_to_the_system;
   fs::remove_all(path_, left_to_the_system);
+}
+
+void remove_scratch_of(pid_t process) {
+  std::error_code left_to_the_system;
+  for (fs::directory_iterator one(fs::temp_directory_path(left_to_the_system), left_to_the_system); one != end(one);
+       one.increment(left_to_the_system)) {
+    if (one->path().filename().native().starts_with(prefix_of_scratch(process)))
+      fs::remove_all(one->path(), left_to_the_system);
+  }
+}
+
+void tell_event(const std::string& kind, const json::object& details) {
+  fmt::print(stderr, "{}{}\n", kMarkOfEvent, model::write_json(json::object{{"kind", kind}, {"details", details}}));
 }
 
 void tell_progress(const std::string& text) {

@@ -47,6 +47,8 @@ std::string last_lines(std::string_view text, std::size_t count);
 
 // Tells how far the step is. The operator sees the latest such line.
 void tell_progress(const std::string& text);
+// For `matriarch events`, which needs no login: so never with a message that may quote a row.
+void tell_event(const std::string& kind, const json::object& details);
 inline system::Wait waiting(model::Milliseconds limit, model::Milliseconds pause) {
   return {limit, pause, tell_progress};
 }
@@ -63,6 +65,8 @@ class Scratch {
  private:
   fs::path path_;
 };
+// For a step's process that was killed.
+void remove_scratch_of(pid_t process);
 
 json::value read_json_file(const fs::path& file, std::size_t longest = 1U << 20U);
 // Beside the data directory, on its file system.

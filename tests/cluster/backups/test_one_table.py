@@ -1,84 +1,17 @@
 """`restore --table` (docs/backups.md, "One table back"), judged by rows."""
 import contextlib
 import json
-import subprocess
-import threading
+import signal
 import time
 
-import psycopg2
 import pytest
-from herd import sql, system
-from herd.day_two import DayTwo
-
-IS_NEWER_THAN_15 = int(system.output(system.POSTGRES_BIN / "postgres", "--version").split()[2][:2]) > 15
-PARTITIONED = """
-CREATE TABLE {0} (id bigserial, region int, note text CHECK (note <> ''), twice bigint GENERATED ALWAYS AS (id * 2) STORED, PRIMARY KEY (id, region))
-  PARTITION BY LIST (region);
-CREATE TABLE {0}_0 PARTITION OF {0} FOR VALUES IN (0);
-CREATE TABLE {0}_rest PARTITION OF {0} DEFAULT PARTITION BY HASH (id);
-CREATE TABLE {0}_even PARTITION OF {0}_rest FOR VALUES WITH (MODULUS 2, REMAINDER 0);
-CREATE TABLE {0}_odd PARTITION OF {0}_rest FOR VALUES WITH (MODULUS 2, REMAINDER 1);
-CREATE INDEX ON {0} (lower(note));
-INSERT INTO {0} (region, note) SELECT n % 3, md5(n::text) || E'\\t\\\\\\n' FROM generate_series(1, {1}) n"""
-
-
-class Shop(DayTwo):
-    def connect(self, database="postgres"):
-        connection = psycopg2.connect(self.nodes[0].dsn(), dbname=database, application_name="shop", connect_timeout=30)
-        connection.autocommit = True
-        return connection
-
-    def sql(self, *statements, database="postgres"):
-        return sql.in_session(self.connect(database), *statements)
-
-    def digest(self, table, **where):
-        return self.sql(f"SELECT count(*), sum(hashtext(t::text)) FROM {table} t", **where)[0]
-
-    def fill(self, table, rows=300, **where):
-        self.sql(f"CREATE TABLE {table} (id serial PRIMARY KEY, note text); INSERT INTO {table} (note) SELECT n FROM generate_series(1, {rows}) n", **where)
-        return self.digest(table, **where)
-
-    def restore(self, *words, answer="", code=0, timeout=300):
-        said = self.says("restore", "--table", *map(str, words), input=answer, code=code, timeout=timeout)
-        assert code != 0 or not self.copy.exists()
-        return said
-
-    def sees(self, role, query):
-        """None if it may not ask."""
-        with contextlib.suppress(psycopg2.errors.InsufficientPrivilege):
-            return self.sql(f"SET ROLE {role}", query)[0][0]
-        return None
-
-    @property
-    def copy(self):
-        return self.nodes[0].data.with_suffix(".table")
-
-    @contextlib.contextmanager
-    def under_writes(self):
-        stops, written = threading.Event(), []
-
-        def write():
-            with contextlib.closing(self.connect()) as connection:
-                while not stops.wait(0.05):
-                    written.append(sql.execute(connection, "INSERT INTO rows VALUES (-1)"))
-
-        before, writer = self.digest("rows")[0], threading.Thread(target=write)
-        writer.start()
-        try:
-            yield
-            assert writer.is_alive(), "no write has failed"
-        finally:
-            stops.set()
-            writer.join()
-        assert self.digest("rows")[0] == before + len(written) > before
+from herd import disk, sql, system
+from herd.shop import PARTITIONED, Shop
 
 
 @pytest.fixture(scope="module")
 def shop(build):
-    """Its WAL files are small, for each search reads them all."""
-    with Shop(build, size=1, newer_pgbackrest=IS_NEWER_THAN_15, postgresql={"parameters": {"wal_level": "logical"}}) as herd:
-        [node] = herd.nodes
-        node.extra["bootstrap"] = {"initdb": [*node.settings()["bootstrap"]["initdb"], {"wal-segsize": "1"}]}
+    with Shop(build, size=1) as herd:
         herd.start()
         herd.sql(PARTITIONED.format("orders", 3000), "CREATE DATABASE other", "CREATE ROLE clerk; CREATE ROLE reader; CREATE ROLE intern")
         herd.do("backup", "setup", "--repo", herd.repository, "--force", timeout=300)
@@ -217,25 +150,72 @@ def test_what_was_revoked_since_stays_so_and_a_wider_schema_admits_nobody(shop):
     assert [shop.sees(role, "SELECT count(*) FROM inner_circle.notes_restored") for role in ("reader", "intern", "guest")] == [4, None, None]
 
 
-def test_subscribers_get_none_of_its_rows(shop):
-    rows = {table: shop.fill(table) for table in ("sent", "cleared")}
-    shop.sql("CREATE PUBLICATION everything FOR ALL TABLES", "DROP TABLE sent", "TRUNCATE cleared")
-    with contextlib.closing(shop.connect()) as subscriber:
-        sql.execute(subscriber, "SELECT pg_create_logical_replication_slot('subscriber', 'pgoutput', true)")
-        shop.restore("sent")
-        assert "it is unlogged" in shop.restore("cleared")
-        shop.sql("INSERT INTO cleared_restored DEFAULT VALUES; DELETE FROM cleared_restored WHERE id > 300")
-        assert {"sent": shop.digest("sent"), "cleared": shop.digest("cleared_restored")} == rows
-        shop.sql("INSERT INTO sent DEFAULT VALUES")
-        assert sql.execute(subscriber, """SELECT count(*) FROM pg_logical_slot_get_binary_changes('subscriber', NULL, NULL,
-            'proto_version', '1', 'publication_names', 'everything') WHERE get_byte(data, 0) = ascii('I')""") == [(1,)]
-    shop.sql("DROP PUBLICATION everything")
+@pytest.mark.parametrize("tables", ["ALL TABLES", "TABLES IN SCHEMA sales"])
+def test_a_subscriber_goes_on_and_gets_none_of_its_rows(shop, tables):
+    if "SCHEMA" in tables and shop.nodes[0].status()["server_version"] < 150000:
+        pytest.skip("PostgreSQL 15 has brought such publications")
+    here, there = ({"database": f"{side}_{tables.split()[0].lower()}"} for side in ("publisher", "subscriber"))
+    for side in (here, there):
+        shop.sql(f"CREATE DATABASE {side['database']}")
+        shop.sql("CREATE SCHEMA sales", **side)
+        rows = {table: shop.fill(f"sales.{table}", **side) for table in ("sent", "cleared")}
+    shop.sql(f"CREATE PUBLICATION wide FOR {tables}", "SELECT pg_create_logical_replication_slot('reader', 'pgoutput')", **here)
+    shop.sql(f"""CREATE SUBSCRIPTION reader CONNECTION '{shop.nodes[0].dsn()} dbname={here["database"]} connect_timeout=30' PUBLICATION wide
+                 WITH (create_slot = false, copy_data = false)""", **there)
+
+    def arrives(table):
+        [(number,)] = shop.sql(f"INSERT INTO {table} DEFAULT VALUES RETURNING id", **here)
+        return lambda: shop.sql(f"SELECT FROM {table} WHERE id = {number}", **there)
+
+    try:
+        shop.sql("DROP TABLE sales.sent", "TRUNCATE sales.cleared", **here)
+        plan = shop.restore("cleared", "--database", here["database"], "--dry-run")
+        for table in rows:
+            shop.restore(table, "--database", here["database"])
+        assert {"sent": shop.digest("sales.sent", **here), "cleared": shop.digest("sales.cleared_restored", **here)} == rows
+        assert shop.sql("SELECT relname FROM pg_class WHERE relpersistence = 'u'", **here) == []
+        assert "publication wide" in plan
+        system.wait_until(arrives("sales.sent"), 60, "the subscriber goes on", 0.5)
+        assert [shop.digest(f"sales.{table}", **there)[0] for table in rows] == [301, 0]
+        # What the warning says of a later write, and its remedy.
+        shop.sql("DELETE FROM sales.cleared_restored WHERE id = 1", **here)
+        has_arrived = arrives("sales.sent")
+        system.wait_until(lambda: '"sales.cleared_restored" does not exist' in shop.nodes[0].tail(200), 60, "the subscriber stops", 0.5)
+        shop.sql("CREATE TABLE sales.cleared_restored (id int PRIMARY KEY, note text)", **there)
+        system.wait_until(has_arrived, 60, "the subscriber goes on again", 0.5)
+    finally:
+        shop.sql("DROP SUBSCRIPTION reader", **there)
+        shop.sql(*(f"DROP DATABASE {side['database']} WITH (FORCE)" for side in (here, there)))
+
+
+@pytest.mark.skipif(not disk.is_possible(), reason="needs root")
+def test_it_returns_to_its_tablespaces_if_they_are_there_and_have_room(shop):
+    """Its owner may create nothing in them."""
+    places = "SELECT relname, spcname FROM pg_class JOIN pg_tablespace t ON t.oid = reltablespace WHERE relname ~ '^placed' ORDER BY 1"
+    with disk.small_disk(shop.work / "cold", 400_000):
+        for name in ("cold", "fast", "brief"):
+            shop.sql(f"CREATE TABLESPACE {name} LOCATION '{shop.work / name if name == 'cold' else system.owned_directory(shop.work / name)}'")
+        shop.sql(PARTITIONED.format("placed", 900), "ALTER TABLE placed_0 SET TABLESPACE cold; ALTER TABLE placed_rest SET TABLESPACE cold",
+                 "ALTER INDEX placed_0_pkey SET TABLESPACE fast; ALTER INDEX placed_odd_lower_idx SET TABLESPACE fast", "ALTER TABLE placed OWNER TO clerk")
+        rows, had = shop.digest("placed"), shop.sql(places)
+        shop.sql("ALTER TABLE placed_even SET TABLESPACE brief")
+        shop.do("backup", "now", timeout=300)
+        shop.sql("DROP TABLE placed", "DROP TABLESPACE brief")
+        try:
+            system.check("fallocate", "-l", "200M", shop.work / "cold/filler")
+            assert f"n1: {shop.work / 'cold'} has " in shop.restore("placed", code=1)
+            (shop.work / "cold/filler").unlink()
+            assert "tablespace brief is gone" in shop.restore("placed")
+            assert shop.digest("placed") == rows and shop.sql(places) == had and len(had) == 4
+            assert shop.sql("SELECT has_tablespace_privilege('clerk', 'cold', 'CREATE')") == [(False,)]
+        finally:
+            shop.sql("DROP TABLE IF EXISTS placed", "DROP TABLESPACE cold", "DROP TABLESPACE fast")
+            shop.do("backup", "now", timeout=300)
 
 
 def test_a_failed_or_killed_run_leaves_nothing_and_is_repeated(shop):
-    shop.sql("CREATE TYPE mood AS ENUM ('calm'); CREATE TABLE moods AS SELECT 'calm'::mood AS mood, generate_series(1, 50) AS id",
-             "CREATE FUNCTION waits() RETURNS bool LANGUAGE sql AS 'SELECT pg_advisory_xact_lock_shared(1) IS NOT NULL'",
-             "ALTER TABLE moods ADD CHECK (waits())")
+    shop.fill_waiting("moods")
+    shop.sql("CREATE TYPE mood AS ENUM ('calm'); ALTER TABLE moods ADD mood mood DEFAULT 'calm'")
     rows = shop.digest("moods")
     shop.sql("DROP TABLE moods", "DROP TYPE mood")
     catalogs = "SELECT (SELECT count(*) FROM pg_class WHERE relpersistence <> 't'), count(*) FROM pg_namespace WHERE nspname !~ '^pg_'"
@@ -243,17 +223,41 @@ def test_a_failed_or_killed_run_leaves_nothing_and_is_repeated(shop):
     assert 'type "public.mood" does not exist' in shop.restore("moods", code=1)
     fetched = (shop.copy / "matriarch.beside").stat().st_mtime_ns
     shop.sql("CREATE TYPE mood AS ENUM ('calm')")
-    node = shop.nodes[0]
-    with contextlib.closing(shop.connect()) as holder:
-        sql.execute(holder, "SELECT pg_advisory_lock(1)")
-        command = subprocess.Popen([*node.prefix, shop.programs / "matriarch", "-c", node.file, "restore", "--table", "moods"])
-        system.wait_until(lambda: shop.sql("SELECT FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"), 300, "it inserts the rows", 0.5)
+    with shop.in_the_middle("moods") as command:
         command.kill()
-        command.wait()
-        system.send([pid for pid in node.family() if " step " in system.command_line(pid)], 9)
+        command.communicate()
+        system.send([pid for pid in shop.nodes[0].family() if " step " in system.command_line(pid)], 9)
     assert shop.sql(catalogs) == before and (shop.copy / "matriarch.beside").stat().st_mtime_ns == fetched
     shop.restore("moods")
     assert shop.digest("moods") == rows
+
+
+def test_an_interrupt_ends_the_work_and_the_events_tell_of_it(shop):
+    rows = shop.fill_waiting("halted")
+    shop.sql("DROP TABLE halted")
+
+    def interrupt(command):
+        command.send_signal(signal.SIGINT)
+        said = command.communicate(timeout=30)[0]
+        system.wait_until(lambda: not shop.at_work() and not shop.is_waiting(), 60, lambda: f"the work ends: {shop.at_work()}", 0.5)
+        return said
+
+    with shop.before_pgbackrest(f'case "$*" in *--delta*) touch {shop.nodes[0].directory}/fetches; sleep 600;; esac'):
+        command = shop.begin_restore("halted")
+        system.wait_until((shop.nodes[0].directory / "fetches").exists, 300, "it fetches the backup", 0.5)
+        interrupt(command)
+    assert not shop.copy.exists()
+    with shop.in_the_middle("halted") as command:
+        assert str(shop.copy) in interrupt(command)
+    assert shop.sql("SELECT to_regclass('halted')") == [(None,)]
+    assert f"stays in {shop.copy}" in shop.do("events")
+    fetched = (shop.copy / "matriarch.beside").stat().st_mtime_ns
+    with shop.in_the_middle("halted") as command:
+        assert (shop.copy / "matriarch.beside").stat().st_mtime_ns == fetched
+        time.sleep(15)  # a command that goes on asking is not taken for an interrupted one
+    said = command.communicate(timeout=120)[0]
+    assert command.returncode == 0 and shop.digest("halted") == rows, said
+    assert "public.halted is back in the database postgres, with 50 rows" in shop.do("events")
 
 
 @pytest.mark.parametrize("words, says", [(["a b"], "is no name"), (["a.b.c.d"], "too many parts"), (["nowhere.public.rows"], "no database nowhere"),
@@ -263,16 +267,23 @@ def test_what_cannot_be_found_is_refused(shop, words, says):
     assert not shop.copy.exists()
 
 
-def test_no_older_mishap_is_taken_while_the_newest_wal_is_not_archived(shop):
-    shop.sql("TRUNCATE again")
+def test_the_newest_wal_counts_while_archiving_fails(shop):
+    shop.fill("unsent")
+    shop.sql("TRUNCATE unsent")
+    shop.archive_a_row()
     with shop.before_pgbackrest('case "$*" in *archive-push*) exit 1;; esac'):
-        assert "newest WAL cannot be searched" in shop.restore("again", code=1)
+        shop.sql("INSERT INTO unsent (note) SELECT n FROM generate_series(1, 20000) n")
+        rows, moment = shop.digest("unsent"), shop.now()
+        shop.sql("TRUNCATE unsent")
+        shop.restore("unsent")
+        shop.restore("unsent", "--to", moment, "--as", "unsent_then")
+    assert shop.digest("unsent_restored") == shop.digest("unsent_then") == rows
 
 
 @pytest.mark.long
 def test_a_million_rows_that_were_dropped_an_hour_of_wal_ago(build):
     """An hour is 60 files, as archive_timeout makes them, with 10,000 changed rows in each."""
-    with Shop(build, size=1, newer_pgbackrest=IS_NEWER_THAN_15) as shop:
+    with Shop(build, size=1, wal_megabytes=16) as shop:
         shop.start()
         shop.sql(PARTITIONED.format("orders", 1_000_000), "CREATE TABLE busy AS SELECT generate_series(1, 10000) AS id, repeat('x', 80) AS note")
         shop.do("backup", "setup", "--repo", shop.repository, "--force", timeout=600)

@@ -40,14 +40,14 @@ bool tells_of_the_end(const std::string& failure) {
 }
 
 // Empty: all of them.
-std::string manager_of(Mark::Kind kind) {
+Words managers_of(Mark::Kind kind) {
   switch (kind) {
     case Mark::Kind::kCommit:
-      return "Transaction";
+      return {"Transaction"};
     case Mark::Kind::kRestorePoint:
-      return "XLOG";
+      return {"XLOG"};
     case Mark::Kind::kNewTablespace:
-      return "Tablespace";
+      return {"Tablespace"};
     case Mark::Kind::kAny:
       break;
   }
@@ -75,19 +75,19 @@ class ArchivedWal {
     tell_progress("reading " + files.front());
     const model::Lsn next{postgres::start_of_wal_file(files.front(), segment_size_).value + segment_size_};
     std::vector<Mark> marks;
-    each_line(files, manager_of(kind), [&](std::string_view line) {
+    each_line(files, managers_of(kind), [&](std::string_view line) {
       if (const auto mark = parse_mark(line, kind); mark && mark->lsn < next) marks.push_back(*mark);
     });
     if (kind != Mark::Kind::kAny) known_[key] = marks;
     return marks;
   }
 
-  void each_line(const Words& files, const std::string& manager, const std::function<void(std::string_view)>& take) {
+  void each_line(const Words& files, const Words& managers, const std::function<void(std::string_view)>& take) {
     if (!scratch_) prepare();
     fetch(files);
     // The second file only completes the last record. If it is damaged, the first is read alone.
-    std::string failure = failure_of([&] { dump(files, manager); });
-    if (!failure.empty() && files.size() > 1) failure = failure_of([&] { dump({files.front()}, manager); });
+    std::string failure = failure_of([&] { dump(files, managers); });
+    if (!failure.empty() && files.size() > 1) failure = failure_of([&] { dump({files.front()}, managers); });
     const bool is_inside_one_record = mentions(failure, "could not find a valid record after");
     if (!failure.empty() && !is_inside_one_record)
       throw Failure(fmt::format("the archive's {} is damaged: {}", files.front(), failure));
@@ -164,11 +164,22 @@ class ArchivedWal {
            last->lsn >= postgres::start_of_wal_file(files.back(), segment_size_);
   }
 
-  void dump(const Words& files, const std::string& manager) const {
-    // The records of these have a few pages at most, and to print the whole second file would double the work.
-    const bool has_short_records = manager == "Heap" || manager == "Storage" || manager == "Standby";
-    Words command = has_short_records ? waldump_of(files, 256U << 10U) : waldump_of(files);
-    if (!manager.empty()) command.insert(command.end(), {"-r", manager});
+  // A file's header tells how much of it belongs to a record from before. Each page adds a header of its own.
+  std::uint64_t rest_of_record_in(const std::string& file) const {
+    constexpr std::size_t kPlaceOfRest = 16;
+    std::array<char, kPlaceOfRest + sizeof(std::uint32_t)> header{};
+    std::ifstream(copy_of(file), std::ios::binary).read(header.data(), header.size());
+    std::uint32_t rest = 0;
+    std::memcpy(&rest, &header[kPlaceOfRest], sizeof rest);
+    return std::uint64_t{rest} + rest / 32 + (64U << 10U);
+  }
+
+  void dump(const Words& files, const Words& managers) const {
+    Words command = waldump_of(files, rest_of_record_in(files.back()));
+    // Before 15, pg_waldump takes only one.
+    if (managers.size() == 1 || std::stoi(version_) >= 15) {
+      for (const std::string& manager : managers) command.insert(command.end(), {"-r", manager});
+    }
     const std::string failure = failure_of([&] {
       run_into(place() / "records", command, {.environment = {"TZ=UTC"}, .limit = std::chrono::minutes(30)});
     });

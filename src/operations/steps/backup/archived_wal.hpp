@@ -11,9 +11,9 @@ WalReader reader_of_archive(const Node& node, BackupTool& tool, const Contents& 
 
 // For those who read the records themselves.
 struct WalDump {
-  // Each line that pg_waldump prints, in UTC, for that resource manager. The files are as for a WalReader, and lines of
-  // the second may come too.
-  std::function<void(const Words& files, const std::string& manager, const std::function<void(std::string_view)>& take)>
+  // Each line that pg_waldump prints, in UTC, for those resource managers. The files are as for a WalReader. Lines of
+  // the second, and of other managers, may come too.
+  std::function<void(const Words& files, const Words& managers, const std::function<void(std::string_view)>& take)>
       each_line;
   std::function<std::string(model::Lsn)> record;  // the bytes of one that begins in the files which were read last
 };

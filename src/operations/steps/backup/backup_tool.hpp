@@ -88,5 +88,7 @@ class BackupTool {
 
 // For the stanza in the node's settings. REQUIRES: `node` outlives it.
 std::unique_ptr<BackupTool> backup_tool(const Node& node);
+// The same on a primary, as if the archive had all finished files of its pg_wal.
+std::unique_ptr<BackupTool> backup_tool_with_own_wal(const Node& node);
 
 }  // namespace matriarch::operations

@@ -8,6 +8,7 @@
 #include "model/shell_word.hpp"
 #include "node_files/backup_repository.hpp"
 #include "operations/steps/backup/backup_tool.hpp"
+#include "operations/steps/backup/own_wal.hpp"
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/archive_command.hpp"
 #include "postgres/formats/text.hpp"
@@ -57,7 +58,8 @@ std::string annotation_of(const Words& members) {
 
 class PgBackRest final : public BackupTool {
  public:
-  explicit PgBackRest(const Node& node) : node_(node), stanza_(node.settings.dynamic.backup.stanza) {
+  explicit PgBackRest(const Node& node, std::optional<OwnWal> own_wal = {})
+      : node_(node), stanza_(node.settings.dynamic.backup.stanza), own_wal_(std::move(own_wal)) {
     if (stanza_.empty()) throw Failure("this cluster has no backups yet: see `matriarch backup setup --help`");
   }
 
@@ -202,6 +204,7 @@ class PgBackRest final : public BackupTool {
   }
 
   Contents contents(const std::string& system_id) override {
+    if (own_wal_) own_wal_->look(node_);
     const Stanza all = stanza();
     if (all.systems.empty())
       throw Failure(
@@ -225,10 +228,12 @@ class PgBackRest final : public BackupTool {
       if (one.system_id != system_id) contents.ends_of_other_systems_backups.push_back(one.ended);
     }
     contents.segment_size = segment_size_of(contents.backups, contents.segment_size);
+    if (own_wal_) own_wal_->add_to(contents);
     return contents;
   }
 
   std::string history(const Contents& contents, model::Timeline timeline) override {
+    if (const auto own = own_wal_ ? own_wal_->history(timeline) : std::nullopt) return *own;
     const auto file = contents.histories.find(timeline);
     return file == contents.histories.end() || file->second.empty() ? "" : read({"--repo=1", "repo-get", file->second});
   }
@@ -259,6 +264,7 @@ class PgBackRest final : public BackupTool {
   }
 
   void fetch_wal(const std::string& name, const fs::path& data, const fs::path& to) override {
+    if (own_wal_ && own_wal_->fetch(name, to)) return;
     const Words words{"--repo=1", "--pg1-path=" + data.string(), "--no-archive-async", "archive-get", name, to};
     constexpr int kAttempts = 6;
     for (int attempt = 1;; ++attempt) {
@@ -278,7 +284,9 @@ class PgBackRest final : public BackupTool {
   WalSource wal_source(const fs::path& data) const override {
     Words environment = own_environment();
     environment.insert(environment.end(), {"PGBACKREST_STANZA=" + stanza_, "PGBACKREST_PG1_PATH=" + data.string()});
-    return {"pgbackrest --repo=1 --no-archive-async --log-level-console=info archive-get %f %p", environment};
+    const WalSource archive{"pgbackrest --repo=1 --no-archive-async --log-level-console=info archive-get %f %p",
+                            environment};
+    return own_wal_ ? with_own_wal(archive, node_) : archive;
   }
 
   void restore(const Backup& backup, const fs::path& data, const fs::path& tablespaces) override {
@@ -474,6 +482,7 @@ class PgBackRest final : public BackupTool {
 
   const Node& node_;
   std::string stanza_;
+  std::optional<OwnWal> own_wal_;
   bool has_no_successor_ = false;
 };
 
@@ -481,6 +490,10 @@ class PgBackRest final : public BackupTool {
 
 std::unique_ptr<BackupTool> backup_tool(const Node& node) {
   return std::make_unique<PgBackRest>(node);
+}
+
+std::unique_ptr<BackupTool> backup_tool_with_own_wal(const Node& node) {
+  return std::make_unique<PgBackRest>(node, OwnWal());
 }
 
 }  // namespace matriarch::operations

@@ -152,7 +152,10 @@ bool has_been_promoted(const PrivateServer& server) {
   return !postgres::look_at(server.data).has_recovery_signal && control_of(server.bin_dir, server.data).was_primary();
 }
 
-Recovery::Recovery(const Node& node, Aim aim) : node_(node), aim_(std::move(aim)), tool_(backup_tool(node)) {
+Recovery::Recovery(const Node& node, Aim aim) : Recovery(node, std::move(aim), backup_tool(node)) {}
+
+Recovery::Recovery(const Node& node, Aim aim, std::unique_ptr<BackupTool> tool)
+    : node_(node), aim_(std::move(aim)), tool_(std::move(tool)) {
   if (aim_.plan) plan_ = plan_from(*aim_.plan);
 }
 

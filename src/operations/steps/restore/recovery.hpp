@@ -14,6 +14,7 @@ class Recovery {
  public:
   // Everything throws Failure.
   Recovery(const Node& node, Aim aim);
+  Recovery(const Node& node, Aim aim, std::unique_ptr<BackupTool> tool);
 
   // Reads the repository at the first call.
   const Archive& archive();

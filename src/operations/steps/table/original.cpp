@@ -13,8 +13,7 @@ namespace {
 // An invalid index is no part, as for pg_dump.
 constexpr std::string_view kParts = R"(
 WITH tables AS ({})
-SELECT c.oid, relkind, relname, quote_ident(nspname), c.oid::regclass, 'matriarch_restore_' || n.oid, quote_ident(relname),
-  CASE relkind WHEN 'r' THEN pg_total_relation_size(c.oid) ELSE 0 END, relpersistence = 'u', reltablespace <> 0
+SELECT c.oid, relkind, relname, quote_ident(nspname), c.oid::regclass, 'matriarch_restore_' || n.oid, quote_ident(relname), relpersistence = 'u'
 FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 WHERE c.oid IN (TABLE tables)
   OR c.oid IN (SELECT indexrelid FROM pg_index WHERE indrelid IN (TABLE tables) AND (indisvalid AND indisready OR relkind = 'I'))
@@ -58,22 +57,19 @@ Part::Kind kind_of_relation(const std::string& relkind) {
 Original read_parts(Session& copy, Oid table) {
   Original original{table, {}, {}};
   Words unlogged;
-  bool has_tablespace = false, has_logged_rows = false;
+  bool has_logged_rows = false;
   for (const Words& row : copy.ask(fmt::format(kParts, tree_of(table)))) {
-    const Part& part = original.parts[oid_in(row[0])] = {
-        kind_of_relation(row[1]), row[2], row[3], row[4], row[5] + "." + row[6], std::stoull(row[7])};
+    const Part& part = original.parts[oid_in(row[0])] = {kind_of_relation(row[1]), row[2],       row[3], row[4],
+                                                         row[5] + "." + row[6],    row[7] == "t"};
     original.schemas[row[5]] = part.schema;
-    if (part.kind == Part::Kind::kTable && row[8] == "t") unlogged.push_back(part.there);
-    has_logged_rows = has_logged_rows || (part.kind == Part::Kind::kTable && row[8] != "t");
-    has_tablespace = has_tablespace || row[9] == "t";
+    if (part.kind == Part::Kind::kTable && part.is_unlogged) unlogged.push_back(part.there);
+    has_logged_rows = has_logged_rows || (part.kind == Part::Kind::kTable && !part.is_unlogged);
   }
   if (!original.parts.contains(table)) throw Failure("the restored copy has no such table");
   if (!unlogged.empty() && !has_logged_rows)
     throw Failure("it was unlogged, and no backup has the rows of such a table");
   if (!unlogged.empty())
     original.warnings.push_back("these partitions are empty, for they were unlogged: " + joined(unlogged, ", "));
-  if (has_tablespace)
-    original.warnings.emplace_back("it lies in the database's default tablespace, and not where it was");
   for (const Words& row : copy.ask(fmt::format(R"(
 SELECT attrelid, quote_ident(attname), format_type(atttypid, atttypmod) FROM pg_attribute
 WHERE attrelid IN ({}) AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum)",
@@ -139,14 +135,12 @@ void dump_staged(const PrivateServer& server, const std::string& database, const
   };
   must(system::write_atomically(list, without_entries(print({"--list"}), ties)));
   const auto section = [&](const std::string& name) {
-    return without_psql_commands(print(
-        {"--section=" + name, "--use-list=" + list.string(), "--no-owner", "--no-privileges", "--no-tablespaces"}));
+    return without_psql_commands(
+        print({"--section=" + name, "--use-list=" + list.string(), "--no-owner", "--no-privileges"}));
   };
   original.before_rows = section("pre-data");
   original.after_rows = section("post-data");
 }
-
-}  // namespace
 
 // A staging schema's name has the OID of the schema that its relations came from.
 void put_tables_back(Session& copy) {
@@ -154,16 +148,35 @@ void put_tables_back(Session& copy) {
 WHERE n.oid = relnamespace AND nspname ~ '^matriarch_restore_\d+$')");
 }
 
-Original read_original(const PrivateServer& server, const std::string& database, Oid table,
-                       const std::function<void()>& before_lasting_change) {
-  Session copy(server.login(database));
-  copy.ask("UPDATE pg_event_trigger SET evtenabled = 'D'");
-  // Nobody else would ever release their locks.
+// pg_dump names no tablespace that has no row, and the server finds the files without one.
+void forget_tablespaces(Session& copy, Original& original, const std::function<void()>& before_lasting_change) {
+  for (const Share& share : original.shares) {
+    if (share.former == 0 || !share.is_default) continue;
+    before_lasting_change();
+    copy.ask(fmt::format("DELETE FROM pg_tablespace WHERE oid = {}", share.former));
+    if (share.is_gone)
+      original.warnings.push_back(
+          fmt::format("the tablespace {} is gone, and what it had lies in the database's default one", share.name));
+  }
+}
+
+}  // namespace
+
+void free_tables(Session& copy) {
   for (const std::string& name :
        copy.ask_column("SELECT gid FROM pg_prepared_xacts WHERE database = current_database()"))
     copy.ask("ROLLBACK PREPARED " + sql_literal(name));
   put_tables_back(copy);
+}
+
+Original read_original(const PrivateServer& server, const std::string& database, Oid table, std::vector<Share> shares,
+                       const std::function<void()>& before_lasting_change) {
+  Session copy(server.login(database));
+  copy.ask("UPDATE pg_event_trigger SET evtenabled = 'D'");
+  put_tables_back(copy);
   Original original = read_parts(copy, table);
+  original.shares = std::move(shares);
+  forget_tablespaces(copy, original, before_lasting_change);
   const std::string parts = oid_array(original.parts | std::views::keys), leaves_tree = fmt::format(kLeavesTree, parts);
   const std::set<std::string> ties = note_ties(copy, parts, original);
   if (!copy.ask("SELECT FROM pg_inherits WHERE " + leaves_tree).empty()) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "operations/steps/server/private_server.hpp"
+#include "operations/steps/table/placement.hpp"
 
 namespace matriarch::operations::one_table {
 
@@ -16,7 +17,7 @@ struct Part {
   Kind kind = Kind::kTable;
   std::string name;                   // as the catalog has it
   std::string schema, there, staged;  // as SQL writes them: its schema, its name in the copy and in the statements
-  std::uint64_t bytes = 0;
+  bool is_unlogged = false;
   Words columns = {}, types = {};  // without generated ones
 
   bool is_table() const { return kind == Kind::kTable || kind == Kind::kPartitioned; }
@@ -27,16 +28,18 @@ struct Original {
   Oid root = 0;
   std::map<Oid, Part> parts;
   Texts schemas;  // by their staging schemas
+  std::vector<Share> shares = {};
   std::string before_rows = {}, after_rows = {};
   // What would tie it to living tables is in neither: the statements for that, and the names of the rest.
   Words left_out = {}, former_users = {};
   Words warnings = {};
 };
 
-// Undoes what an interrupted read_original() has left in that database of the copy.
-void put_tables_back(Session& copy);
+// Undoes what an interrupted read_original() has left in that database of the copy, and ends its prepared
+// transactions, whose locks nobody else would release.
+void free_tables(Session& copy);
 // `before_lasting_change` is called if the copy will not serve for another attempt. Throws Failure.
-Original read_original(const PrivateServer& server, const std::string& database, Oid table,
+Original read_original(const PrivateServer& server, const std::string& database, Oid table, std::vector<Share> shares,
                        const std::function<void()>& before_lasting_change);
 
 template <typename Oids>

@@ -76,8 +76,7 @@ std::string read_span(const ArchivedLine& wal, const WalDump& dump, const Words&
     const Lsn next = wal.contents().after(at);
     Words files{wal.file(at)};
     if (wal.has_file(next)) files.push_back(wal.file(next));
-    for (const std::string& manager : managers)
-      dump.each_line(files, manager, [&](std::string_view line) { history.take(line, next); });
+    dump.each_line(files, managers, [&](std::string_view line) { history.take(line, next); });
   }
   return gap;
 }
@@ -95,14 +94,14 @@ Namesakes search_table(const Node& node, const TableSearch& search) {
   const bool one_lives = std::ranges::any_of(databases, [](const DatabaseToday& one) { return !one.tables.empty(); });
   const Words managers =
       one_lives ? Words{"Storage", "Standby", "Heap", "Transaction"} : Words{"Storage", "Transaction"};
-  const auto tool = backup_tool(node);
+  const auto tool = backup_tool_with_own_wal(node);
   Archive archive{.contents = tool->contents(search.primary.system_id)};
   archive.contents.segment_size = search.primary.segment_size;
   const ArchivedLine wal(archive, tool->line(archive.contents, {search.primary.timeline}));
   // At the beginning of a file, the position is behind its header.
   constexpr std::uint64_t kHeaderOfFile = 40;
   if (wal.end().value + kHeaderOfFile < search.primary.position.value)
-    throw Failure("the archive lacks the newest WAL: see `status`. For an earlier moment, give --to");
+    throw Failure("the newest WAL is neither in the archive nor in pg_wal: repeat the command");
   const WalDump dump = dump_of_archive(node, *tool, archive.contents);
   History history(std::move(databases), {dump.record, asker_of_catalogs(node)});
   const auto since = model::parse_timestamp(search.since);

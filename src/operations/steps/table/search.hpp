@@ -1,4 +1,4 @@
-// Searches the archive for the moment at which a table was dropped, truncated or changed.
+// Searches the archive and pg_wal for the moment at which a table was dropped, truncated or changed.
 #pragma once
 
 #include "operations/model/table_steps.hpp"
@@ -6,7 +6,7 @@
 
 namespace matriarch::operations::one_table {
 
-// Throws Failure if the archive lacks some of the WAL up to `search.primary`, for the newest mishap may be in that.
+// Throws Failure if the WAL ends before `search.primary`, for the newest mishap may be in what is missing.
 Namesakes search_table(const Node& node, const TableSearch& search);
 
 }  // namespace matriarch::operations::one_table

@@ -1,9 +1,11 @@
 // One table back: the search for its moment, a copy of the cluster at that moment, and the table out of that copy.
 #include "operations/model/table_steps.hpp"
 
+#include "model/visible_text.hpp"
 #include "operations/steps/restore/beside.hpp"
 #include "operations/steps/steps.hpp"
 #include "operations/steps/table/naming.hpp"
+#include "operations/steps/table/publications.hpp"
 #include "operations/steps/table/search.hpp"
 #include "operations/steps/table/transfer.hpp"
 #include "system/file.hpp"
@@ -39,7 +41,7 @@ std::optional<PrivateServer> finished_copy(const Node& node, const Aim& aim) {
 }
 
 PrivateServer run_copy(const Node& node, const Aim& aim) {
-  Recovery recovery(node, aim);
+  Recovery recovery(node, aim, backup_tool_with_own_wal(node));
   recovery.is_like_drill = true;
   if (auto server = finished_copy(node, aim)) {
     server->stop();
@@ -56,22 +58,77 @@ PrivateServer run_copy(const Node& node, const Aim& aim) {
   return server;
 }
 
+bool is_primary(const Node& node) {
+  std::string recovers;
+  return failure_of([&] { recovers = ask_one(node.login(), "SELECT pg_is_in_recovery()"); }).empty() && recovers == "f";
+}
+
 void require_primary(const Node& node) {
-  if (ask_one(node.login(), "SELECT pg_is_in_recovery()") == "t")
-    throw Failure("this member is not the primary any more: repeat the command");
+  if (!is_primary(node)) throw Failure("its server takes no writes");
+}
+
+void note_event(const std::string& kind, const char* detail, const std::string& text) {
+  tell_event(kind, {{"operation", "restore --table"}, {detail, model::on_one_line(text)}});
+}
+
+// Only finished files are read, and only a later commit shows that they have all up to a time.
+void finish_wal_file(const Node& node) {
+  ask(node.login(), "SET synchronous_commit = local; SELECT txid_current()");
+  ask(node.login(), "SELECT pg_switch_wal()");
+}
+
+TablePlan plan_table(const Node& node, const TableOrder& order) {
+  const TableName name = read_name(node.login(), order);
+  TablePlan plan{written(Recovery(node, order.aim, backup_tool_with_own_wal(node)).plan()),
+                 aim_at_copy(node, order).directory,
+                 {}};
+  in_each_database(
+      node.login(), std::bind_front(&Node::login, &node), name, [&](Session& session, const std::string& database) {
+        for (const std::string& one : wide_publications(session, sql_literal(name.schema) + " IN ('', nspname)"))
+          plan.publications.push_back(fmt::format("{} of {}", one, database));
+      });
+  return plan;
 }
 
 RestoredCopy restore_copy(const Node& node, const TableOrder& order) {
   const system::Fd lock = node.lock("table");
+  require_primary(node);
   const TableName name = read_name(node.login(), order);
-  const PrivateServer server = run_copy(node, aim_at_copy(node, order));
-  RestoredCopy copy{server.home, server.psql_command(), {}};
+  const Aim aim = aim_at_copy(node, order);
+  note_event("operation_step", "what", fmt::format("it restores a copy of the cluster in {}", aim.directory));
+  const PrivateServer server = run_copy(node, aim);
+  RestoredCopy copy{server.psql_command(), {}};
   in_each_database(server.login(), std::bind_front(&PrivateServer::login, &server), name,
-                   [&](Session& session, const std::string&) {
-                     put_tables_back(session);
-                     copy.tables.append_range(tables_named(session, name, order.oid));
+                   [&](Session& session, const std::string& database) {
+                     free_tables(session);
+                     for (TableInCopy& table : tables_named(session, name, order.oid)) {
+                       table.size.append_range(shares_of(server.login(database), node.login(), database, table.oid));
+                       copy.tables.push_back(std::move(table));
+                     }
                    });
   return copy;
+}
+
+// The commit has waited only for synchronous standbys. Returns those that lack it, and have not moved for some time.
+Words await_standbys(const Node& node, const Words& standbys) {
+  Session primary(node.login());
+  const std::string committed = primary.ask_one("SELECT pg_current_wal_flush_lsn()");
+  const std::string look = fmt::format(
+      "SELECT application_name, least(flush_lsn, '{}') FROM pg_stat_replication WHERE flush_lsn IS NOT NULL",
+      committed);
+  Words lacking = standbys;
+  Texts positions;
+  for (auto wait = waiting(30s, 100ms); !lacking.empty() && wait.again();) {
+    for (const Words& row : primary.ask(look)) {
+      if (!has(lacking, row[0])) continue;
+      if (row[1] == committed) std::erase(lacking, row[0]);
+      if (model::parse_lsn(row[1]) <= model::parse_lsn(positions[row[0]])) continue;
+      positions[row[0]] = row[1];
+      wait.renew();
+    }
+    if (!lacking.empty()) wait.tell("waiting until it has reached " + joined(lacking, ", "));
+  }
+  return lacking;
 }
 
 RestoredTable bring_table_back(const Node& node, const TableOrder& order) {
@@ -80,11 +137,21 @@ RestoredTable bring_table_back(const Node& node, const TableOrder& order) {
   const Aim aim = aim_at_copy(node, order);
   const auto server = finished_copy(node, aim);
   if (!server) throw Failure("the restored copy is gone, or another command has replaced it");
+  // The end of an interrupted command may have come between the steps of this one.
+  if (!server_runs(server->bin_dir, server->data)) run_copy(node, aim);
   if (!has(node.databases(), order.database))
     throw Failure(fmt::format("there is no database {} any more: create it, and repeat this", order.database));
   const Original original =
-      read_original(*server, order.database, order.oid, [&] { fs::remove(server->home / kNoteOfWholeCopy); });
+      read_original(*server, order.database, order.oid,
+                    shares_of(server->login(order.database), node.login(), order.database, order.oid),
+                    [&] { fs::remove(server->home / kNoteOfWholeCopy); });
   RestoredTable restored = transfer(node, *server, original, order);
+  note_event(
+      "operation_ended", "outcome",
+      fmt::format("{} is back in the database {}, with {} rows", restored.name, restored.database, restored.rows));
+  if (const Words lacking = await_standbys(node, order.standbys); !lacking.empty())
+    restored.warnings.push_back(fmt::format(
+        "it has not reached {} yet. If one that lacks it takes over, repeat the command", joined(lacking, ", ")));
   std::string left;
   const std::string failure = failure_of([&] { left = remove_beside(node, aim).kept_in; });
   if (!failure.empty() || !left.empty())
@@ -92,13 +159,50 @@ RestoredTable bring_table_back(const Node& node, const TableOrder& order) {
   return restored;
 }
 
+// Removes the copy unless it `may_stay`, and tells the journal. REQUIRES: the lock.
+bool leave_copy(const Node& node, const Aim& aim, bool may_stay, std::string_view why) {
+  if (!may_stay && is_beside_directory(aim.directory)) remove_beside(node, aim);
+  std::error_code is_not_empty;
+  fs::remove(aim.directory, is_not_empty);
+  const bool stays = is_beside_directory(aim.directory);
+  note_event("operation_failed", "outcome",
+             stays ? fmt::format("{}; its copy of the cluster stays in {}", why, aim.directory) : std::string(why));
+  return stays;
+}
+
+CopyLeft give_table_up(const Node& node, const TableOrder& order) {
+  const system::Fd lock = node.lock("table");
+  const bool leads = is_primary(node);
+  return {leads,
+          leave_copy(node, aim_at_copy(node, order), leads, leads ? "it has failed" : "its primary has stopped")};
+}
+
+// Before 14, a server does not notice in the middle of a statement that its client is gone. A commit that waits for a
+// standby is left alone, or others would see what is not confirmed.
+void end_work(const Node& node, const TableOrder& order) {
+  const system::Fd lock = node.lock("table");
+  const Aim aim = aim_at_copy(node, order);
+  const bool leads = is_primary(node);
+  if (leads)
+    ask(node.login(), fmt::format("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = {} "
+                                  "AND usename = session_user AND wait_event IS DISTINCT FROM 'SyncRep'",
+                                  sql_literal(kTransferSession)));
+  if (leave_copy(node, aim, leads && fs::exists(fs::path(aim.directory) / kNoteOfWholeCopy),
+                 "its command was interrupted"))
+    stop_server(node.bin_dir(), fs::path(aim.directory) / "data");
+}
+
 }  // namespace
 }  // namespace one_table
 
 std::vector<StepWork> table_steps() {
-  return {{step::kSearchTable, one_table::search_table},
-          {step::kRestoreCopy, one_table::restore_copy},
-          {step::kBringTableBack, one_table::bring_table_back}};
+  return {{step::kFinishWalFile, one_table::finish_wal_file},
+          {step::kSearchTable, one_table::search_table},
+          {step::kPlanTable, one_table::plan_table},
+          {step::kRestoreCopy, one_table::restore_copy, one_table::end_work},
+          {step::kLookForRoom, one_table::look_for_room},
+          {step::kBringTableBack, one_table::bring_table_back, one_table::end_work},
+          {step::kGiveTableUp, one_table::give_table_up}};
 }
 
 }  // namespace matriarch::operations

@@ -6,6 +6,7 @@
 #include "checks/words.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/table/naming.hpp"
+#include "operations/steps/table/publications.hpp"
 #include "operations/steps/table/rights.hpp"
 #include "operations/steps/table/sandbox.hpp"
 
@@ -52,33 +53,36 @@ std::string copy_out(const std::string& table, const Part& part) {
 class Transfer {
  public:
   Transfer(const Node& node, const PrivateServer& server, const Original& original, const std::string& database)
-      : node_(node),
-        original_(original),
+      : original_(original),
         root_(original.parts.at(original.root)),
         copy_(server.login(database)),
         living_(node.login(database)),
-        result_{.database = database, .name = {}, .warnings = original.warnings} {
+        result_{.database = database, .name = {}, .warnings = original.warnings},
+        place_(directory_of_tablespace(node, original.shares.at(0).tablespace)) {
     for (Session* session : {&copy_, &living_}) session->ask("SET lc_monetary = 'C'");
-    for (const Part& part : original.parts | std::views::values) bytes_ += part.bytes;
+    living_.ask("SET application_name = " + sql_literal(kTransferSession));
   }
 
   RestoredTable run(const std::string& new_name) {
     choose_name(new_name);
-    require_room_for_table();
     const Rights rights = rights_to_give(copy_, living_, original_);
     result_.warnings.append_range(rights.warnings);
     builder_ = builder_among(rights);
     begin();
+    const Words lent = lend_tablespaces();
     Sandbox sandbox(living_, builder_);
     sandbox.run(original_.before_rows);
     fill_unseen_by_subscribers(sandbox);
     tell_progress("building the indexes");
     sandbox.run(original_.after_rows);
     sandbox.close();
+    for (const std::string& tablespace : lent)
+      living_.ask(fmt::format("REVOKE CREATE ON TABLESPACE {} FROM {}", tablespace, builder_));
     find_parts();
     compare();
     move_into_place();
     give_rights(living_, rights, made_);
+    tell_progress("committing");
     living_.ask("COMMIT", kLongestStep);
     if (!is_beside_) tell_what_is_left_out();
     return result_;
@@ -114,13 +118,6 @@ class Transfer {
     is_beside_ = name_ != root_.name;
   }
 
-  // The rows are there twice for a while, and once more in the WAL, which may have the same disk.
-  void require_room_for_table() {
-    place_ = real_path((node_.data() / living_.ask_one("SELECT pg_relation_filepath('pg_class')")).parent_path());
-    require_room(place_, 3 * bytes_);
-    require_room(real_path(node_.data() / "pg_wal"), bytes_);
-  }
-
   // A superuser builds it only if no other role owns a part of it.
   std::string builder_among(const Rights& rights) {
     const Words superusers = living_.ask_column("SELECT oid::regrole FROM pg_roles WHERE rolsuper");
@@ -134,6 +131,7 @@ class Transfer {
   void begin() {
     if (living_.connection().server_version() >= 140000) living_.ask("SET client_connection_check_interval = '1s'");
     living_.ask("BEGIN; SET LOCAL session_replication_role = replica; SET LOCAL search_path = pg_catalog, pg_temp");
+    living_.ask("SET LOCAL synchronous_commit = on");
     for (const auto& [staging, schema] : original_.schemas) {
       living_.ask(fmt::format("CREATE SCHEMA {0}; GRANT ALL ON SCHEMA {0} TO {1}", staging, builder_));
       if (!living_.ask_one(fmt::format("SELECT to_regnamespace({})", sql_literal(schema))).empty()) continue;
@@ -142,38 +140,42 @@ class Transfer {
     }
   }
 
-  // Those that take in a new table by themselves.
-  Words wide_publications() {
-    std::string condition = "puballtables";
-    if (living_.connection().server_version() >= 150000) {
-      for (const std::string& schema : original_.schemas | std::views::values)
-        condition +=
-            fmt::format(" OR oid IN (SELECT pnpubid FROM pg_publication_namespace WHERE pnnspid = {}::regnamespace)",
-                        sql_literal(schema));
+  // Returns those in which the builder may create only for now. What is needed for a while lies with the largest share.
+  Words lend_tablespaces() {
+    Words lent;
+    for (const Share& share : original_.shares) {
+      if (share.is_default ||
+          living_.ask_one(fmt::format("SELECT has_tablespace_privilege({}::regrole, {}::oid, 'CREATE')",
+                                      sql_literal(builder_), share.tablespace)) == "t")
+        continue;
+      living_.ask(fmt::format("GRANT CREATE ON TABLESPACE {} TO {}", share.name, builder_));
+      lent.push_back(share.name);
     }
-    return living_.ask_column("SELECT quote_ident(pubname) FROM pg_publication WHERE " + condition);
+    if (const Share& largest = original_.shares.front(); !largest.is_default)
+      living_.ask("SET LOCAL temp_tablespaces = " + largest.name);
+    return lent;
+  }
+
+  bool would_be_decoded() {
+    Words schemas;
+    for (const std::string& schema : original_.schemas | std::views::values) schemas.push_back(sql_literal(schema));
+    return !wide_publications(living_, fmt::format("quote_ident(nspname) IN ({})", joined(schemas, ", "))).empty() ||
+           !living_.ask("SELECT FROM pg_replication_slots WHERE database = current_database() AND plugin <> 'pgoutput'")
+                .empty();
   }
 
   // A subscriber stops at rows of a table that it lacks, or that it has already. The rows of an unlogged table are not
-  // decoded, and neither is the rewrite that makes it logged.
+  // decoded, and neither is the rewrite that makes it logged, by which the standbys get them.
   void fill_unseen_by_subscribers(Sandbox& sandbox) {
-    const Words publications = wide_publications();
-    const bool is_decoded =
-        !publications.empty() ||
-        !living_.ask("SELECT FROM pg_replication_slots WHERE database = current_database() AND plugin <> 'pgoutput'")
-             .empty();
-    const bool stays_unlogged = is_beside_ && !publications.empty();
+    const bool is_decoded = would_be_decoded();
     make_landing();
     for (const Part& part : tables_with_rows()) {
+      if (part.is_unlogged) continue;
       if (is_decoded) sandbox.run(fmt::format("ALTER TABLE {} SET UNLOGGED", part.staged));
       fill(sandbox, part);
-      if (is_decoded && !stays_unlogged) sandbox.run(fmt::format("ALTER TABLE {} SET LOGGED", part.staged));
+      if (is_decoded) sandbox.run(fmt::format("ALTER TABLE {} SET LOGGED", part.staged));
     }
     living_.ask("DROP TABLE pg_temp.landing");
-    if (stays_unlogged)
-      result_.warnings.push_back(fmt::format(
-          "it is unlogged, or the publication {} would take it in. A crash or a change of the primary empties it",
-          joined(publications, ", ")));
   }
 
   // COPY cannot run in the sandbox, and would check the owner's constraints. So the rows first land as text.
@@ -274,13 +276,11 @@ INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE SELECT {} FROM pg_temp.landing)",
       result_.warnings.push_back("these had it, and are not restored with it: " + joined(original_.former_users, ", "));
   }
 
-  const Node& node_;
   const Original& original_;
   const Part& root_;
   Session copy_, living_;
   RestoredTable result_;
-  std::uint64_t bytes_ = 0;
-  fs::path place_;  // of the database's files
+  fs::path place_;  // of the largest share
   std::string name_, builder_;
   bool is_beside_ = false;   // it has another name than the original
   std::map<Oid, Oid> made_;  // by the original's OIDs

@@ -9,7 +9,10 @@
 
 namespace matriarch::operations::one_table {
 
-// Throws Failure, and then the living cluster is as it was.
+// The application_name of its session in the living cluster.
+inline constexpr const char* kTransferSession = "Matriarch restore --table";
+
+// Throws Failure, and then the living cluster is as it was, unless its server has ended during the commit.
 RestoredTable transfer(const Node& node, const PrivateServer& server, const Original& original,
                        const TableOrder& order);
 
