@@ -77,7 +77,9 @@ void Agent::note_view() {
   const bool is_news = !view || !noted_view_ || !model::differ_only_in_positions(*noted_view_, *view);
   noted_view_ = view;
   if (view) tasks_.note_timeline(view->newest_timeline());
-  if (is_news) wake("store");
+  const auto last = world_.board.latest();
+  const bool is_back = world_.store.connected() && last && !last->seen.store.reachable;
+  if (is_news || is_back) wake("store");
 }
 
 // The beat keeps positions current when no event does.
