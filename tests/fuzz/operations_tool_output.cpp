@@ -14,6 +14,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   operations::failure_of([&] { contents.backups = operations::parse_info(text).backups; });
   operations::failure_of([&] { operations::add_archive(operations::parse_listing(text), "archive", contents); });
   operations::failure_of([&] { operations::parse_idle_repositories(text); });
+  operations::failure_of([&] {
+    for (const auto& entry : operations::parse_fingerprints(text)) expect(entry.second.files > 0);
+  });
   for (const std::string& file : contents.wal_files) expect(matriarch::postgres::is_wal_file(file));
   for (const auto timeline : contents.timelines()) expect(timeline <= contents.highest_number());
   expect(operations::fulls_to_keep(contents.backups, 2, {.days = 7}, {}) >= 2);

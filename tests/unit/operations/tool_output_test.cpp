@@ -42,6 +42,20 @@ TEST(ToolOutput, OnlyWholeFilesCountAsArchived) {
   EXPECT_EQ(contents.highest_number(), model::Timeline{3});
 }
 
+TEST(ToolOutput, AFingerprintChangesWithAnyNameSizeOrTimeOfABackupsFiles) {
+  const std::string all = R"({".":{"type":"path"},"backup.info":{"size":1,"time":1},"1F":{"type":"path"},
+"1F/backup.manifest":{"size":20,"time":30},"1F/bundle/4":{"size":50,"time":60},"1F_2D/bundle/1":{"size":7,"time":8}})";
+  const Fingerprint full = parse_fingerprints(all).at("1F");
+  EXPECT_EQ(full.files, 2U);
+  constexpr std::string_view kAlone = R"({"backup.manifest":{"size":20,"time":30},"bundle/4":{"size":50,"time":60}})";
+  EXPECT_EQ(parse_fingerprints(kAlone, "1F/").at("1F"), full);
+  for (const char* part : {"20", "30", "4", "50", "60"}) {
+    const auto changed = parse_fingerprints(boost::replace_first_copy(all, part, "9"));
+    EXPECT_NE(changed.at("1F"), full) << part;
+    EXPECT_EQ(changed.at("1F_2D"), parse_fingerprints(all).at("1F_2D")) << part;
+  }
+}
+
 TEST(ToolOutput, HelpTellsWhatIsConfiguredInBothForms) {
   EXPECT_EQ(parse_configured("Text.\n\ncurrent: 10\n\ndeprecated name: x\n").at(1), "10");
   EXPECT_EQ(parse_configured("current:\n  repo1: 10\n  repo2: 3\n\ndefault:\n  repo1: 7\n").at(1), "10");
@@ -99,6 +113,9 @@ TEST(ToolOutput, DamagedTextIsReadOrRefused) {
     Contents contents;
     failure_of([&] { contents.backups = parse_info(text).backups; });
     failure_of([&] { add_archive(parse_listing(text), "archive", contents); });
+    failure_of([&] {
+      for (const auto& [name, one] : parse_fingerprints(text)) EXPECT_THAT(text, testing::HasSubstr(name)) << seed;
+    });
     for (const std::string& file : contents.wal_files) ASSERT_THAT(text, testing::HasSubstr(file)) << seed;
     for (const Backup& backup : contents.backups) ASSERT_THAT(text, testing::HasSubstr(backup.label)) << seed;
   }

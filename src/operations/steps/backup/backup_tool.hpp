@@ -49,6 +49,8 @@ class BackupTool {
 
   // All that the repository has under this name. Each backup is compared with the files that it should have.
   virtual Stanza stanza() = 0;
+  // The same for one system, with its archive. It does not compare a backup again whose files look as they did when it
+  // was found whole. Whoever removes or restores one asks stanza() or has_whole() first.
   virtual Contents contents(const std::string& system_id) = 0;
   // The text of its file. Empty: there is none, as when the timeline began before the archive.
   virtual std::string history(const Contents& contents, model::Timeline timeline) = 0;
@@ -84,6 +86,8 @@ class BackupTool {
   // Restores the backup as a standby without recovery settings. Files that are right already stay, and all others in
   // `data` go. With `tablespaces`, all of them go below it, and nothing outside the two directories is touched.
   virtual void restore(const Backup& backup, const fs::path& data, const fs::path& tablespaces) = 0;
+  // Whether the repository has all files of that backup and of those that it builds on. They are compared now.
+  virtual bool has_whole(const std::string& label) = 0;
 };
 
 // For the stanza in the node's settings. REQUIRES: `node` outlives it.

@@ -1,6 +1,7 @@
 #include <fcntl.h>
 
 #include <csignal>
+#include <ranges>
 #include <thread>
 
 #include "host/addresses.hpp"
@@ -9,10 +10,12 @@
 #include "node_files/backup_repository.hpp"
 #include "operations/steps/backup/backup_tool.hpp"
 #include "operations/steps/backup/own_wal.hpp"
+#include "operations/steps/backup/whole_backups.hpp"
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/archive_command.hpp"
 #include "postgres/formats/text.hpp"
 #include "settings/environment.hpp"
+#include "system/clock.hpp"
 #include "system/command.hpp"
 #include "system/file.hpp"
 #include "system/proc.hpp"
@@ -23,6 +26,11 @@ namespace {
 
 constexpr const char* kLendingPort = "8434";  // pgBackRest's own is 8432, which the site may use
 constexpr std::chrono::minutes kPatienceWithRepository{5};
+constexpr const char* kManifest = "/backup.manifest";
+
+std::int64_t seconds_since_1970() {
+  return std::chrono::floor<std::chrono::seconds>(system::realtime()).count();
+}
 
 // "... DETAIL: backup file /data/base/1/2 (8KB, 41.50%) checksum ..."
 void tell_share(std::string_view line) {
@@ -54,6 +62,21 @@ bool takes_annotations() {
 
 std::string annotation_of(const Words& members) {
   return fmt::format("--annotation={}={}", kMembersAnnotation, fmt::join(members, " "));
+}
+
+// To the backups that build on a flawed one.
+void pass_flaws_on(std::vector<Backup>& backups) {
+  std::map<std::string, std::string> lacking;
+  std::set<std::string> failed;
+  for (Backup& backup : backups) {
+    lacking[backup.label] = backup.lacks;
+    if (backup.has_failed_trial) failed.insert(backup.label);
+    backup.has_failed_trial = failed.contains(backup.full());
+    for (const std::string& base : backup.needs) {
+      if (backup.lacks.empty() && (!lacking.contains(base) || !lacking.at(base).empty()))
+        backup.lacks = "base, " + base;
+    }
+  }
 }
 
 class PgBackRest final : public BackupTool {
@@ -187,25 +210,27 @@ class PgBackRest final : public BackupTool {
   }
 
   Stanza stanza() override {
-    Stanza stanza = parse_info(read({"--repo=1", "--output=json", "info"}));
-    std::map<std::string, std::string> lacking;
-    std::set<std::string> failed;
-    for (Backup& backup : stanza.backups) {
-      compare_with_manifest(backup);
-      lacking[backup.label] = backup.lacks;
-      if (backup.has_failed_trial) failed.insert(backup.label);
-      backup.has_failed_trial = failed.contains(backup.full());
-      for (const std::string& base : backup.needs) {
-        if (backup.lacks.empty() && (!lacking.contains(base) || !lacking.at(base).empty()))
-          backup.lacks = "base, " + base;
-      }
-    }
+    Stanza stanza = info();
+    compare(stanza.backups, {});
     return stanza;
+  }
+
+  bool has_whole(const std::string& label) override {
+    std::vector<Backup> chain;
+    std::set<std::string> needed{label};
+    for (const Stanza all = info(); const Backup& one : all.backups | std::views::reverse) {
+      if (!needed.contains(one.label)) continue;
+      needed.insert(one.needs.begin(), one.needs.end());
+      chain.insert(chain.begin(), one);
+    }
+    compare(chain, {});
+    return !chain.empty() && chain.back().lacks.empty();
   }
 
   Contents contents(const std::string& system_id) override {
     if (own_wal_) own_wal_->look(node_);
-    const Stanza all = stanza();
+    Stanza all = info();
+    compare(all.backups, still_whole(all.backups));
     if (all.systems.empty())
       throw Failure(
           fmt::format("the repository has nothing of {}: is it mounted, and is that the stanza's name?", stanza_));
@@ -242,7 +267,7 @@ class PgBackRest final : public BackupTool {
 
   Texts notes() override {
     Texts places;
-    for (const System& system : parse_info(read({"--repo=1", "--output=json", "info"})).systems) {
+    for (const System& system : info().systems) {
       const std::string directory = fmt::format("archive/{}/{}", stanza_, system.directory);
       for (const auto& entry : list({"--filter=^matriarch", directory}))
         places[entry.first] = fmt::format("{}/{}", directory, entry.first);
@@ -257,10 +282,11 @@ class PgBackRest final : public BackupTool {
   bool lacks_room() override {
     constexpr std::uint64_t kWalFile = 16U << 20U;
     const auto configured = [&](const char* option) { return parse_configured(read({"help", "info", option}))[1]; };
-    const std::string type = configured("repo-type"), path = configured("repo-path");
-    if (!configured("repo-host").empty() || (!type.empty() && type != "posix" && type != "cifs")) return false;
+    const std::string path = configured("repo-path");
     const auto free = system::free_space(path.empty() ? "/var/lib/pgbackrest" : path);
-    return free && *free < kWalFile;  // whoever reads the repository names any other trouble
+    if (!free || *free >= kWalFile) return false;  // whoever reads the repository names any other trouble
+    const std::string type = configured("repo-type");
+    return configured("repo-host").empty() && (type.empty() || type == "posix" || type == "cifs");
   }
 
   void fetch_wal(const std::string& name, const fs::path& data, const fs::path& to) override {
@@ -322,7 +348,7 @@ class PgBackRest final : public BackupTool {
   void require_no_successor(model::Milliseconds limit) {
     if (has_no_successor_) return;
     const std::string mark = postgres::mark_of_successor(node_.settings.dynamic.backup.generation);
-    for (const System& system : parse_info(read({"--repo=1", "--output=json", "info"}, limit)).systems) {
+    for (const System& system : info(limit).systems) {
       if (list({"--filter=^matriarch", fmt::format("archive/{}/{}", stanza_, system.directory)}, limit).contains(mark))
         throw Failure(
             "a cluster that was made from these backups has taken the repository over, so this one writes nothing "
@@ -438,25 +464,89 @@ class PgBackRest final : public BackupTool {
     return must(system::read_file(scratch.path() / "output", 1U << 30U));
   }
 
-  Listing list(Words words, model::Milliseconds limit = kPatienceWithRepository) const {
+  Stanza info(model::Milliseconds limit = kPatienceWithRepository) const {
+    return parse_info(read({"--repo=1", "--output=json", "info"}, limit));
+  }
+
+  std::string text_of_listing(Words words, model::Milliseconds limit = kPatienceWithRepository) const {
     words.insert(words.begin(), {"--repo=1", "--output=json", "repo-ls"});
-    return parse_listing(read(std::move(words), limit));
+    return read(std::move(words), limit);
+  }
+
+  Listing list(Words words, model::Milliseconds limit = kPatienceWithRepository) const {
+    return parse_listing(text_of_listing(std::move(words), limit));
+  }
+
+  std::string directory_of(const std::string& label) const { return fmt::format("backup/{}/{}", stanza_, label); }
+
+  // Of those backups, the ones that were found whole and have not changed. Any trouble on the way only means that all
+  // are compared again, which names it.
+  WholeBackups still_whole(const std::vector<Backup>& backups) const {
+    WholeBackups whole = read_whole_backups(node_, seconds_since_1970());
+    if (whole.empty() || backups.empty()) return {};
+    std::map<std::string, Fingerprint> listed;
+    bool are_readable = false;
+    const std::string trouble = failure_of([&] {
+      listed = fingerprints_of(whole);
+      // No listing shows that files have lost their permissions, or have gone to cold storage. That begins at one end.
+      are_readable =
+          std::ranges::none_of(std::set{backups.front().label, backups.back().label}, [&](const auto& label) {
+            return whole.contains(label) && is_cut_off(read({"--repo=1", "repo-get", directory_of(label) + kManifest}));
+          });
+    });
+    if (!trouble.empty() || !are_readable) return {};
+    std::erase_if(whole, [&](const auto& entry) { return listed[entry.first] != entry.second.listed; });
+    return whole;
+  }
+
+  // To start pgBackRest costs more than to list a backup in bundles. But large lists must not all be in memory at once.
+  std::map<std::string, Fingerprint> fingerprints_of(const WholeBackups& backups) const {
+    constexpr std::uint64_t kMostFilesInOneListing = 50'000;
+    std::uint64_t files = 0;
+    for (const auto& [label, backup] : backups) files += backup.listed.files;
+    if (files <= kMostFilesInOneListing) return parse_fingerprints(text_of_listing({"--recurse", "backup/" + stanza_}));
+    std::map<std::string, Fingerprint> fingerprints;
+    for (const auto& [label, backup] : backups)
+      fingerprints.merge(parse_fingerprints(text_of_listing({"--recurse", directory_of(label)}), label + "/"));
+    return fingerprints;
+  }
+
+  // Fills in what each lacks, and its tablespaces. Those in `whole` are not fetched.
+  void compare(std::vector<Backup>& backups, const WholeBackups& whole) const {
+    const WholeBackups before = read_whole_backups(node_, seconds_since_1970());
+    WholeBackups after = before;
+    const std::string unread = failure_of([&] {
+      for (Backup& backup : backups) {
+        if (const auto known = whole.find(backup.label); known != whole.end()) {
+          backup.tablespaces = known->second.tablespaces;
+          continue;
+        }
+        after.erase(backup.label);
+        const Fingerprint listed = compare_with_manifest(backup);
+        if (backup.lacks.empty()) after[backup.label] = {listed, backup.tablespaces, seconds_since_1970()};
+      }
+    });
+    if (after != before) write_whole_backups(node_, after);
+    if (!unread.empty()) throw Failure(unread);
+    pass_flaws_on(backups);
   }
 
   // By names and sizes; `verify` reads the files. The listing comes last: it throws if the whole repository is away.
-  void compare_with_manifest(Backup& backup) const {
-    const std::string directory = fmt::format("backup/{}/{}", stanza_, backup.label);
+  Fingerprint compare_with_manifest(Backup& backup) const {
+    const std::string directory = directory_of(backup.label);
     std::optional<Manifest> manifest;
     std::string unread;
-    for (const char* file : {"/backup.manifest", "/backup.manifest.copy"}) {
+    for (const char* file : {kManifest, "/backup.manifest.copy"}) {
       if (!manifest)
         unread = failure_of([&] { manifest = parse_manifest(read({"--repo=1", "repo-get", directory + file})); });
     }
-    const Listing listing = list({"--recurse", directory});
+    const std::string listed = text_of_listing({"--recurse", directory});
+    const Listing listing = parse_listing(listed);
     if (!manifest && !unread.empty() && listing.contains("backup.manifest.copy") && !tells_of_bad_file(unread))
       throw Failure(unread);
     backup.lacks = manifest ? what_lacks(*manifest, listing) : "manifest";
     if (manifest) backup.tablespaces = manifest->tablespaces;
+    return parse_fingerprints(listed, backup.label + "/")[backup.label];
   }
 
   const model::TlsFiles& member_tls() const {

@@ -109,6 +109,19 @@ Listing parse_listing(std::string_view text) {
   return listing;
 }
 
+std::map<std::string, Fingerprint> parse_fingerprints(std::string_view text, const std::string& prefix) {
+  std::map<std::string, Fingerprint> fingerprints;
+  const json::value document = document_in(text);
+  for (const auto& [name, entry] : document.as_object()) {
+    if (!entry.as_object().contains("size")) continue;
+    const std::string path = prefix + std::string(name);
+    Fingerprint& fingerprint = fingerprints[path.substr(0, path.find('/'))];
+    ++fingerprint.files;
+    fingerprint.sum += std::hash<std::string>()(path + json::serialize(entry));
+  }
+  return fingerprints;
+}
+
 // "0000000100000000/000000010000000000000003-SHA1.lz4", "00000002.history"
 void add_archive(const Listing& listing, const std::string& directory, Contents& contents) {
   for (const auto& [path, size] : listing) {
@@ -120,9 +133,13 @@ void add_archive(const Listing& listing, const std::string& directory, Contents&
   }
 }
 
+bool is_cut_off(std::string_view manifest) {
+  return manifest.rfind("\nbackrest-checksum=") == std::string_view::npos;
+}
+
 // Sections, with lines like: pg_data/base/1/112={"bni":1,"bno":2048,"repo-size":90,"size":8192}
 std::optional<Manifest> parse_manifest(std::string_view text) {
-  if (text.rfind("\nbackrest-checksum=") == std::string_view::npos) return std::nullopt;
+  if (is_cut_off(text)) return std::nullopt;
   Manifest manifest;
   std::string_view section;
   for (const auto line : postgres::lines_of(text)) {

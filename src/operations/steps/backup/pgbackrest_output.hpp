@@ -26,6 +26,15 @@ std::vector<int> parse_idle_repositories(std::string_view text);
 // Of `repo-ls --output=json`: the size of each file, and nothing for a directory.
 using Listing = std::map<std::string, std::optional<std::uint64_t>>;
 Listing parse_listing(std::string_view text);
+// Stands for the names, sizes and times of the files below a directory.
+struct Fingerprint {
+  std::uint64_t files = 0, sum = 0;
+
+  bool operator==(const Fingerprint&) const = default;
+};
+BOOST_DESCRIBE_STRUCT(Fingerprint, (), (files, sum))
+// Of the same text, with --recurse: by the first part of the files' paths, once `prefix` is put before them.
+std::map<std::string, Fingerprint> parse_fingerprints(std::string_view text, const std::string& prefix = {});
 // Adds what that listing of an archive's directory shows.
 void add_archive(const Listing& listing, const std::string& directory, Contents& contents);
 // A backup.manifest. What the backup takes from an earlier one is in that one's.
@@ -34,6 +43,7 @@ struct Manifest {
       files;          // that it has stored, without the ending of a compression; their least size
   Words tablespaces;  // their paths
 };
+bool is_cut_off(std::string_view manifest);
 // Returns nothing if the text is cut off.
 std::optional<Manifest> parse_manifest(std::string_view text);
 // The first part of the manifest that a recursive listing of the backup lacks, as "bundle 2". Empty: none.

@@ -179,6 +179,12 @@ const Archive& Recovery::archive() {
 const RecoveryPlan& Recovery::plan() {
   if (plan_) return *plan_;
   RecoveryPlan plan = plan_recovery(archive(), aim_);
+  // The choice may rest on an earlier look. If that no longer holds, all backups are compared again.
+  if (!tool_->has_whole(plan.backup.label)) {
+    tool_->stanza();
+    archive_.reset();
+    plan = plan_recovery(archive(), aim_);
+  }
   plan.version = archive().contents.version;
   plan.new_tablespaces = tablespaces_made_by(archive(), plan);
   return plan_.emplace(std::move(plan));

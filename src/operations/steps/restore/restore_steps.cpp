@@ -35,7 +35,7 @@ bool keeps_its_data(const Node& node, const Aim& aim) {
 KeptData check_restore(const Node& node, const Aim& aim) {
   Recovery recovery(node, aim);
   const Backup& backup = recovery.plan().backup;
-  if (std::ranges::count(recovery.tool().stanza().backups, backup.label, &Backup::label) == 0)
+  if (!recovery.tool().has_whole(backup.label))
     throw Failure("its repository lacks the backup " + backup.label + ": all members must reach the same one");
   require_no_mount_in_state(node.data());
   if (const fs::path wal = node.data() / "pg_wal"; fs::is_symlink(wal) && !fs::exists(wal))
@@ -121,8 +121,7 @@ void restore_standby(const Node& node, const Aim& aim) {
   stop_server(node.bin_dir(), node.data());
   if (aim.without_primary) move_aside(node, suffix_in(aim));
   const auto tool = backup_tool(node);
-  const auto is_there = [&](const Backup& one) { return one.label == aim.backup && one.lacks.empty(); };
-  if (const auto backups = tool->stanza().backups; !backups.empty() && std::ranges::none_of(backups, is_there)) {
+  if (!tool->has_whole(aim.backup) && !tool->stanza().backups.empty()) {
     tell_progress("the backup " + aim.backup + " is gone, so this member will be copied as by `reinit`");
     give_up_restoring(node);
     owe_copy(node);
