@@ -112,6 +112,8 @@ class ArchivedWal {
   // file. Here there may be none yet, or a damaged one.
   void prepare() {
     scratch_.emplace();
+    // Temporary files may lie in memory, so only a small share of the room is taken.
+    room_to_keep_ = std::min<std::uint64_t>(256U << 20U, system::free_space(place()).value_or(0) / 16);
     const auto control_in = [&](const fs::path& data) {
       return major_version_in(data) != version_
                  ? ""
@@ -134,12 +136,24 @@ class ArchivedWal {
   // pg_waldump reads files of one timeline, but knows it only by their names.
   fs::path copy_of(const std::string& file) const { return place() / ("00000001" + file.substr(8)); }
 
+  // The first ones stay for as long as there is room: a search comes back to them, and so does the scan that follows
+  // it.
   void fetch(const Words& files) {
     for (const std::string& file : fetched_) {
       if (!has(files, file)) fs::remove(copy_of(file));
     }
     for (const std::string& file : files) {
-      if (!has(fetched_, file)) tool_.fetch_wal(file, place(), copy_of(file));
+      if (has(fetched_, file)) continue;
+      const fs::path kept = place() / (file + ".kept");
+      fs::remove(copy_of(file));  // what a failed fetch has left
+      if (fs::exists(kept)) {
+        fs::create_hard_link(kept, copy_of(file));
+        continue;
+      }
+      tool_.fetch_wal(file, place(), copy_of(file));
+      if (room_to_keep_ < segment_size_) continue;
+      room_to_keep_ -= segment_size_;
+      fs::create_hard_link(copy_of(file), kept);
     }
     fetched_ = files;
   }
@@ -193,7 +207,7 @@ class ArchivedWal {
   const Node& node_;
   BackupTool& tool_;
   std::string system_id_, version_;
-  std::uint64_t segment_size_;
+  std::uint64_t segment_size_, room_to_keep_ = 0;
   std::optional<Scratch> scratch_;
   std::set<std::string> last_of_former_timelines_;
   Words fetched_;
