@@ -1,5 +1,6 @@
 #include "model/json_text.hpp"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cmath>
 #include <fmt/format.h>
@@ -49,6 +50,10 @@ class Writer {
   void write(std::string_view text) {
     text_ += '"';
     while (!text.empty()) {
+      const auto* odd = std::ranges::find_if(text, [](char letter) { return letter < ' ' || letter > '~' || letter == '"' || letter == '\\'; });
+      text_.append(text.begin(), odd);
+      text = {odd, text.end()};
+      if (text.empty()) break;
       const Character next = first_character(text);
       write(next.is_valid ? next.point : kReplacement);
       text.remove_prefix(next.size);

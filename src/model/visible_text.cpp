@@ -25,6 +25,11 @@ std::string visible(std::string_view text, bool keeps_lines) {
   std::string result;
   result.reserve(text.size());
   for (Character next; !text.empty(); text.remove_prefix(next.size)) {
+    // Most text needs no closer look, and is passed on in whole runs.
+    const auto* odd = std::ranges::find_if(text, [](char letter) { return letter < ' ' || letter > '~'; });
+    result.append(text.begin(), odd);
+    text = {odd, text.end()};
+    if (text.empty()) break;
     next = first_character(text);
     const std::uint32_t point = next.point;
     const bool moves =

@@ -19,6 +19,13 @@ TEST(WriteJson, EscapesEverythingBeyondAscii) {
   EXPECT_EQ(write_json(json::value("\"\\/\b\f\n\r\t\x01")), R"("\"\\/\b\f\n\r\t\u0001")");
 }
 
+TEST(WriteJson, EachAsciiCharacterBetweenOthersIsReadBack) {
+  for (int byte = 0; byte < 0x80; ++byte) {
+    const boost::json::value text(std::string("ab") + static_cast<char>(byte) + "cd");
+    EXPECT_EQ(read_json(write_json(text)), text) << byte;
+  }
+}
+
 TEST(WriteJson, ReplacesWhatIsNotUtf8) {
   EXPECT_EQ(write_json(json::value("\xFF" "a\xC3")), R"("\ufffda\ufffd")");
   EXPECT_EQ(write_json(json::value("\xED\xA0\x80")), R"("\ufffd\ufffd\ufffd")");  // a surrogate in UTF-8
