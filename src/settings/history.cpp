@@ -23,7 +23,7 @@ constexpr std::chrono::seconds kAuthorIsToldWithin{30};
 struct SeenVersion {
   model::WallTime at;
   json::value revision;
-  json::object document;
+  json::object document, masked;
   std::string mark, by;
 };
 
@@ -33,8 +33,9 @@ std::vector<SeenVersion> seen_versions(const std::vector<model::RecordedEvent>& 
     const auto document = model::read_json(model::text_at(record.details, "document"));
     if (!document || !document->is_object() || !record.details.contains("revision")) continue;
     if (!versions.empty() && versions.back().document == document->get_object()) continue;
+    const json::object& whole = document->get_object();
     versions.push_back(
-        {record.at, record.details.at("revision"), document->get_object(), model::mark_of(document->get_object()), {}});
+        {record.at, record.details.at("revision"), whole, without_secret_values(whole), model::mark_of(whole), {}});
   }
   return versions;
 }
@@ -51,10 +52,10 @@ void credit_author(const model::RecordedEvent& edit, std::vector<SeenVersion>& v
     closest->by = model::text_at(edit.details, "by");
 }
 
-json::array secrets_changed(const json::object& before, const json::object& after) {
-  const json::object visible = what_changed(without_secret_values(before), without_secret_values(after));
+json::array secrets_changed(const SeenVersion& before, const SeenVersion& after) {
+  const json::object visible = what_changed(before.masked, after.masked);
   json::array paths;
-  for (const auto& change : what_changed(before, after)) {
+  for (const auto& change : what_changed(before.document, after.document)) {
     if (!visible.contains(change.key())) paths.emplace_back(change.key());
   }
   return paths;
@@ -108,13 +109,12 @@ json::array versions_in(const std::vector<model::RecordedEvent>& records, Secret
   }
   json::array rows;
   for (std::size_t i = 0; i < versions.size(); ++i) {
-    const json::object& document = versions[i].document;
     rows.push_back(
         {{"version", versions[i].revision},
          {"at", model::format_timestamp(versions[i].at)},
          {"by", versions[i].by},
-         {"document", model::write_json(secrets == Secrets::kShown ? document : without_secret_values(document))},
-         {"secrets_changed", i == 0 ? json::array() : secrets_changed(versions[i - 1].document, document)}});
+         {"document", model::write_json(secrets == Secrets::kShown ? versions[i].document : versions[i].masked)},
+         {"secrets_changed", i == 0 ? json::array() : secrets_changed(versions[i - 1], versions[i])}});
   }
   return rows;
 }

@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "model/json_fields.hpp"
 #include "settings/complaint.hpp"
 
 namespace matriarch::settings {
@@ -14,12 +15,15 @@ constexpr std::size_t kMostChanges = 50;
 
 using BeforeAndAfter = std::map<std::string, std::array<boost::json::value, 2>>;
 
-void note_leaves(const boost::json::object& tree, const std::string& above, std::size_t side, BeforeAndAfter& leaves) {
+// But for those that the other side has too.
+void note_leaves(const boost::json::object& tree, const boost::json::object& other, const std::string& above,
+                 std::size_t side, BeforeAndAfter& leaves) {
   for (const auto& entry : tree) {
+    if (entry.value() == model::value_at(other, entry.key())) continue;
     const std::string path = above + std::string(entry.key());
     const auto* below = entry.value().if_object();
     if (below != nullptr && !below->empty()) {
-      note_leaves(*below, path + ".", side, leaves);
+      note_leaves(*below, model::object_at(other, entry.key()), path + ".", side, leaves);
     } else {
       leaves[path].at(side) = entry.value();
     }
@@ -51,8 +55,8 @@ std::string change_text(const std::string& path, const boost::json::value& befor
 
 boost::json::object what_changed(const boost::json::object& before, const boost::json::object& after) {
   BeforeAndAfter leaves;
-  note_leaves(before, "", 0, leaves);
-  note_leaves(after, "", 1, leaves);
+  note_leaves(before, after, "", 0, leaves);
+  note_leaves(after, before, "", 1, leaves);
   boost::json::object changes;
   for (const auto& [path, values] : leaves) {
     if (values[0] != values[1] && changes.size() < kMostChanges)
