@@ -14,11 +14,9 @@ namespace {
 // What only may hold a secret, as a command does, is not looked for when it is as short as "true" or "operator".
 constexpr std::size_t kShortestSuspect = 9;
 
-void hide_range(std::vector<bool>& hidden, std::size_t from, std::size_t to) {
-  for (; from < std::min(to, hidden.size()); ++from) hidden[from] = true;
-}
+using Ranges = std::vector<std::pair<std::size_t, std::size_t>>;  // from, to; they may overlap
 
-void hide_quoted_passwords(const std::string& text, std::vector<bool>& hidden) {
+void hide_quoted_passwords(const std::string& text, Ranges& hidden) {
   constexpr std::string_view kWord = "password";
   const std::string lower = lower_case(text);
   for (auto at = lower.find(kWord); at != std::string::npos; at = lower.find(kWord, at)) {
@@ -27,7 +25,7 @@ void hide_quoted_passwords(const std::string& text, std::vector<bool>& hidden) {
     for (const char* opening : {"'", "\"", "e'", "u&'", "$", ":", "\\"}) {
       if (!rest.starts_with(opening)) continue;
       const std::size_t end = lower.find('\n', at);
-      hide_range(hidden, at, end);
+      hidden.emplace_back(at, end);
       at = end;
     }
   }
@@ -48,23 +46,23 @@ void Redaction::learn(const boost::json::value& tree, const std::string& path) {
 
 // All is marked before anything is replaced: secrets may overlap.
 std::string Redaction::of_text(std::string text) const {
-  std::vector<bool> hidden(text.size());
+  Ranges hidden;
   hide_quoted_passwords(text, hidden);
   for (const auto& secret : secrets_) {
     for (auto at = text.find(secret); at != std::string::npos; at = text.find(secret, at + 1)) {
       // The password "password" must not hide the name by which another one is found.
       const bool is_a_name = text.compare(at + secret.size(), 1, "=") == 0;
-      hide_range(hidden, at, is_a_name ? text.find('\n', at + secret.size()) : at + secret.size());
+      hidden.emplace_back(at, is_a_name ? text.find('\n', at + secret.size()) : at + secret.size());
     }
   }
+  std::ranges::sort(hidden);
   std::string shown;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (!hidden[i])
-      shown += text[i];
-    else if (i == 0 || !hidden[i - 1])
-      shown += "***";
+  std::size_t done = 0;
+  for (const auto& [from, to] : hidden) {
+    if (from > done || shown.empty()) shown.append(text, done, from - done).append("***");
+    done = std::max(done, std::min(to, text.size()));
   }
-  return model::without_secrets(shown);
+  return model::without_secrets(shown.append(text, done));
 }
 
 boost::json::value Redaction::of_document(boost::json::value document) const {

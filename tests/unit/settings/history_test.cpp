@@ -25,6 +25,13 @@ TEST(ConfigHistory, ShowsTheLineThatChangedInALongList) {
   EXPECT_THAT(text, testing::Not(testing::HasSubstr("Sesame42")));
 }
 
+TEST(ConfigHistory, OnlyWhatDiffersIsNamedAtAnyDepth) {
+  const auto before = boost::json::parse(R"({"a": {"same": {"x": 1}, "b": {"c": 1, "d": 2}}, "gone": {"e": 3}})");
+  const auto after = boost::json::parse(R"({"a": {"same": {"x": 1}, "b": {"c": 1, "d": 4, "new": 5}}, "gone": 6})");
+  EXPECT_EQ(boost::json::serialize(what_changed(before.as_object(), after.as_object())),
+            R"x({"a.b.d":"2 -> 4","a.b.new":"(none) -> 5","gone":"(none) -> 6","gone.e":"3 -> (none)"})x");
+}
+
 TEST(ConfigHistory, AnAuthorIsCreditedWithOneVersionOnly) {
   std::vector<model::RecordedEvent> records;
   for (const char* text : {"{a: 1, b: 1}", "{a: 2}", "{a: 1, b: 1}"}) {
@@ -98,6 +105,14 @@ TEST(Explain, TimesAreThoseInForce) {
   EXPECT_EQ(explain(layers, "ttl")->keys.at(0).in_force.value, "2");
   layers.dynamic = mapping_from("ttl: 0.5");
   EXPECT_EQ(explain(layers, "ttl")->keys.at(0).in_force.value, "1");
+}
+
+TEST(Redaction, SecretsThatOverlapOrTouchShareOneMask) {
+  Redaction redaction;
+  redaction.learn(
+      boost::json::parse(R"({"a": {"password": "abcd"}, "b": {"password": "cdef"}, "c": {"password": "b"}})"));
+  EXPECT_EQ(redaction.of_text("abcdef, cdefabcd, x abcd"), "***, ***, x ***");
+  EXPECT_EQ(redaction.of_text("x cdef=1\ny cdef=2"), "x ***\ny ***");
 }
 
 TEST(Redaction, FindsSecretsByValueAndByLook) {
