@@ -18,14 +18,16 @@ void sort_by_time(std::vector<MemberEvent>& events) {
 }
 
 std::optional<std::vector<MemberEvent>> read_events(const std::string& body, const std::string& member) {
-  const auto document = model::read_json(body);
+  auto document = model::read_json(body);
   if (!document || !document->is_array()) return std::nullopt;
   std::vector<MemberEvent> events;
-  for (const auto& row : document->get_array()) {
+  events.reserve(document->get_array().size());
+  for (auto& row : document->get_array()) {
     if (!row.is_object()) continue;
-    const auto& object = row.get_object();
+    auto& object = row.get_object();
+    auto* details = object["details"].if_object();
     events.push_back({model::text_at(object, "at"), member, model::text_at(object, "kind"),
-                      model::field_at<std::uint64_t>(object, "id"), model::object_at(object, "details")});
+                      model::field_at<std::uint64_t>(object, "id"), details != nullptr ? std::move(*details) : boost::json::object()});
   }
   return events;
 }

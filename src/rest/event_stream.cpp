@@ -30,7 +30,7 @@ Answer list_events(const EventsAfter& events_after, std::uint64_t after) {
   if (events_after) {
     for (const auto& event : events_after(after)) rows.push_back(model::write_event(event));
   }
-  return document(200, rows);
+  return document(200, std::move(rows));
 }
 
 asio::awaitable<void> follow_events(EventsAfter events_after, std::uint64_t after, CrossThreadBell& recorded, net::HttpResponse head,

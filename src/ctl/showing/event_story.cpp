@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
-#include <set>
+#include <unordered_set>
 
 #include "ctl/showing/output.hpp"
 #include "model/event_book.hpp"
@@ -20,7 +20,7 @@ MemberEvent event_of_member(const std::string& member, const model::RecordedEven
 
 MemberEvent original_of(MemberEvent event) {
   const auto original = event.kind == model::kRelayed ? model::read_event(event.details) : std::nullopt;
-  return original ? event_of_member(cell_at(event.details, "member"), *original) : event;
+  return original ? event_of_member(cell_at(event.details, "member"), *original) : std::move(event);
 }
 
 }  // namespace
@@ -38,18 +38,21 @@ std::vector<MemberEvent> EventStory::read_on(Context& context, const client::His
   const auto key_of = [](const MemberEvent& event) {
     return fmt::format("{} {} {}", event.member, event.id, event.at);
   };
-  std::set<std::string> known, fresh;
+  std::unordered_set<std::string> known;
   for (const auto& event : told_) known.insert(key_of(event));
+  told_.reserve(told_.size() + events.size());
   for (auto& event : events) {
     MemberEvent original = original_of(std::move(event));
-    if (!known.contains(key_of(original)) && fresh.insert(key_of(original)).second)
-      told_.push_back(std::move(original));
+    if (known.insert(key_of(original)).second) told_.push_back(std::move(original));
   }
   client::sort_by_time(told_);
+  std::vector<const MemberEvent*> fresh;
+  for (const auto& event : told_) {
+    if (event.text.empty()) fresh.push_back(&event);
+  }
   put_into_words(told_);
   events.clear();
-  std::ranges::copy_if(told_, std::back_inserter(events),
-                       [&](const MemberEvent& event) { return fresh.contains(key_of(event)); });
+  for (const auto* event : fresh) events.push_back(*event);
   if (told_.size() > kLongestStory) told_.erase(told_.begin(), told_.end() - kLongestStory);
   return events;
 }
