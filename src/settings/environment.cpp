@@ -297,6 +297,9 @@ bool has_section(const json::object& tree, std::string_view name) { return !mode
 }  // namespace
 
 FromEnvironment read_environment(const Environment& environment, const json::object& file) {
+  // Every command comes here, seldom with such a variable, and to make the rules takes a tenth of its time.
+  const auto is_ours = [](const auto& entry) { return entry.first.starts_with("PATRONI_") || entry.first.starts_with("MATRIARCH_"); };
+  if (std::ranges::none_of(environment, is_ours)) return {};
   static const std::vector<Rule> fixed_rules = make_fixed_rules();
   static const std::vector<Rule> pattern_rules = make_pattern_rules();
   FromEnvironment result;
