@@ -183,6 +183,7 @@ struct ArchiveDebt {
 struct FreeingReplay {
   std::string reason;
   Deadline until{};
+  bool had_stream = false;  // when it was last asked for
 };
 
 // The user's scripts, and which of them is due: `start` decides, `postmaster` and `configure` call.

@@ -268,12 +268,21 @@ asio::awaitable<void> fence_held_promotion(Site& site, std::string held_at) {
   if (!killed) site.warn(killed.error());
 }
 
+bool streams(const Site& site) {
+  return site.board.now().replication_state == model::ReplicationState::kStreaming;
+}
+
+// A new stream makes the rules look again, and they ask anew if it was not the stream that was needed.
+bool is_still_wanted(const Site& site) {
+  return !site.closed && site.is_running() && !site.board.now().is_primary && !has_passed(site.freeing_replay->until) &&
+         (site.freeing_replay->had_stream || !streams(site));
+}
+
 // PostgreSQL has no event for a conflict, so this polls. Sessions are ended only when replay has looked again, and
 // still waits for the same ones.
 asio::awaitable<void> keep_replay_free(std::shared_ptr<Site> site) {
   Conflict before;
-  while (!site->closed && site->is_running() && !site->board.now().is_primary &&
-         !has_passed(site->freeing_replay->until)) {
+  while (is_still_wanted(*site)) {
     const Conflict conflict = co_await ask_for_conflict(*site, deadline_in(model::Milliseconds(1000)));
     const bool lasts = conflict.at == before.at && conflict.next == before.next;
     if (!conflict.error.empty() && before.error.empty())
@@ -358,7 +367,8 @@ asio::awaitable<void> end_overlong_reports(Site& site) {
 
 void free_replay(const std::shared_ptr<Site>& site, std::string reason) {
   const bool is_under_way = site->freeing_replay.has_value();
-  site->freeing_replay = FreeingReplay{.reason = std::move(reason), .until = deadline_in(model::kFreeReplayFor)};
+  site->freeing_replay = FreeingReplay{
+      .reason = std::move(reason), .until = deadline_in(model::kFreeReplayFor), .had_stream = streams(*site)};
   if (!is_under_way) asio::co_spawn(site->executor, keep_replay_free(site), asio::detached);
 }
 

@@ -24,7 +24,6 @@ CONFLICTS = {
     "snapshot": ("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM held", ["DELETE FROM held"]),
     "buffer pin": ("BEGIN; DECLARE pin CURSOR FOR SELECT * FROM held; FETCH pin", []),
 }
-FREES_REPLAY_FOR_S = 0.5  # model::kFreeReplayFor: so long after its stream has begun, a standby may still end readers
 WAITS = "SELECT 1 FROM pg_stat_activity WHERE backend_type = 'startup' AND (wait_event_type ~ 'Lock|Buffer' OR wait_event ~ 'Conflict')"
 
 
@@ -45,7 +44,6 @@ def lives(connection):
 
 def hold_replay(herd, standbys, conflict="lock"):
     """The readers that do it."""
-    time.sleep(FREES_REPLAY_FOR_S)
     primary = herd.leader()
     primary.query("DROP TABLE IF EXISTS held", "CREATE TABLE held AS SELECT 1 id", "BEGIN; INSERT INTO held VALUES (2); ROLLBACK", "CHECKPOINT")
     [(end,)] = primary.query("SELECT pg_current_wal_flush_lsn()")
