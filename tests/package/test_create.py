@@ -52,7 +52,6 @@ def test_nothing_secret_passes_in_clear_or_lies_open(site, hosts):
 
 
 def test_the_readme(hosts):
-    hosts[0].type("matriarch wait --for verdict=ok --timeout 10s")  # the store's votes follow the third node by a moment
     for command in blocks("README.md")[4]:
         hosts[0].type(command, answers_to(command), PGPASSWORD="secret")
     until(lambda: streams(hosts[0], 2), 30, "the former primary follows")

@@ -115,6 +115,15 @@ void await_leader(Client& client) {
   }
 }
 
+// The store gives votes to a second and a third member together, a moment after the third has caught up. Until then
+// the loss of one host stops the cluster. If that takes longer, `status` tells why.
+void await_votes(Client& client) {
+  for (auto wait = client.waiting(10s, 50ms); wait.again();) {
+    const auto members = client.store_members();
+    if (!members || (members->answered && (members->all.size() < 3 || members->voters >= 3))) return;
+  }
+}
+
 // A witness has no API to follow: its service is ready when the store has begun.
 void begin(NewNode& node, Client& client, bool is_witness, bool is_second_site) {
   node.start_service();
@@ -122,6 +131,7 @@ void begin(NewNode& node, Client& client, bool is_witness, bool is_second_site) 
   if (!is_witness) {
     node.follow(streams_or_leads);
     node.tell_derived_parameters();
+    await_votes(client);
   }
   if (is_second_site) {
     client.tell("{} leads the second site, and follows the first. See: {} status", node.place().name,
