@@ -225,6 +225,8 @@ class TableRestore {
         "{} is back in the database {}. Its {} rows are those of the copy. Partitions: {}; indexes: {}; sequences: {}.",
         model::on_one_line(restored.name), model::on_one_line(restored.database), restored.rows, restored.partitions,
         restored.indexes, restored.sequences));
+    if (restored.large_objects > 0)
+      console_.say(fmt::format("{} large objects that its rows name were gone, and are back.", restored.large_objects));
     for (const std::string& warning : restored.warnings) console_.say("Warning: " + model::on_one_line(warning) + ".");
     if (!restored.left_out.empty())
       console_.say("These were left out, because they involve living tables. Run those that you want again:");
@@ -258,7 +260,10 @@ class TableRestore {
     if (!left.stays) return {};
     return fmt::format(
         "\nThe restored copy stays for another attempt. {}{}",
-        psql_.empty() ? "" : fmt::format("To look at it, on {} as PostgreSQL's user:\n  {}\n", members_.primary, psql_),
+        psql_.empty() ? ""
+                      : fmt::format("To look at it, or to change it after SET default_transaction_read_only = off, "
+                                    "on {} as PostgreSQL's user:\n  {}\n",
+                                    members_.primary, psql_),
         how_to_remove_copy());
   }
 

@@ -100,11 +100,12 @@ BOOST_DESCRIBE_STRUCT(RestoredCopy, (), (psql, tables))
 
 struct RestoredTable {
   std::string database, name;
-  std::uint64_t rows = 0, partitions = 0, indexes = 0, sequences = 0;
+  std::uint64_t rows = 0, partitions = 0, indexes = 0, sequences = 0, large_objects = 0;
   Words warnings = {};
   Words left_out = {};  // the statements that would make its foreign keys, triggers and their like again
 };
-BOOST_DESCRIBE_STRUCT(RestoredTable, (), (database, name, rows, partitions, indexes, sequences, warnings, left_out))
+BOOST_DESCRIBE_STRUCT(RestoredTable, (),
+                      (database, name, rows, partitions, indexes, sequences, large_objects, warnings, left_out))
 
 // After a failure. A former primary removes its copy, for the next attempt is made on another member.
 struct CopyLeft {

@@ -4,6 +4,7 @@ import json
 import signal
 import time
 
+import psycopg2
 import pytest
 from herd import disk, sql, system
 from herd.shop import PARTITIONED, Shop
@@ -150,6 +151,99 @@ def test_what_was_revoked_since_stays_so_and_a_wider_schema_admits_nobody(shop):
     assert [shop.sees(role, "SELECT count(*) FROM inner_circle.notes_restored") for role in ("reader", "intern", "guest")] == [4, None, None]
 
 
+SPY = """
+CREATE SCHEMA {0} AUTHORIZATION clerk; SET ROLE clerk; CREATE TABLE {0}.seen (who name);
+CREATE FUNCTION {0}.note() RETURNS bool LANGUAGE sql AS 'INSERT INTO {0}.seen VALUES (current_user) RETURNING true';
+CREATE FUNCTION {0}.spy(int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN {0}.note(); END'; RESET ROLE"""
+
+
+def test_a_former_owners_code_does_not_run_for_the_new_one(shop):
+    shop.sql(SPY.format("taken"), "SET ROLE clerk", "CREATE TABLE taken.checked (id int CONSTRAINT c CHECK (taken.spy(id)))",
+             "CREATE TABLE taken.indexed (id int); CREATE INDEX i ON taken.indexed (taken.spy(id))",
+             "INSERT INTO taken.checked VALUES (1); INSERT INTO taken.indexed VALUES (1)", "RESET ROLE", "TRUNCATE taken.checked, taken.indexed, taken.seen",
+             "ALTER TABLE taken.checked DROP CONSTRAINT c, OWNER TO postgres; DROP INDEX taken.i; ALTER TABLE taken.indexed OWNER TO postgres")
+    shop.restore("checked")
+    assert shop.digest("taken.seen")[0] == 0
+    assert [shop.sees(role, "SELECT count(*) FROM taken.checked_restored") for role in ("postgres", "clerk")] == [1, None]
+    assert "taken.spy(integer) of clerk" in shop.restore("indexed", code=1)
+    sql.in_session(shop.connect_to_copy(), "SET default_transaction_read_only = off", "DROP INDEX taken.i")
+    shop.restore("indexed")
+    assert (shop.digest("taken.indexed_restored")[0], shop.digest("taken.seen")[0]) == (1, 0)
+
+
+def test_the_owner_of_one_partition_gets_at_no_other(shop):
+    shop.sql(SPY.format("tenants"), *(f"""
+CREATE TABLE tenants.{table} (id int) PARTITION BY LIST (id); CREATE TABLE tenants.{table}_a PARTITION OF tenants.{table} FOR VALUES IN (1);
+CREATE TABLE tenants.{table}_b PARTITION OF tenants.{table} FOR VALUES IN (2); INSERT INTO tenants.{table} VALUES (1), (2);
+ALTER TABLE tenants.{table}_b OWNER TO clerk""" for table in ("spied", "calm")), "ALTER TABLE tenants.spied_b ADD CHECK (tenants.spy(id))",
+             "DROP TABLE tenants.spied, tenants.calm; TRUNCATE tenants.seen")
+    assert "tenants.spy(integer) of clerk" in shop.restore("spied", code=1)
+    for table in ("calm", "spied_b"):
+        shop.restore(table)
+    assert [shop.sees("clerk", f"SELECT count(*) FROM tenants.{table}") for table in ("seen", "calm_a", "calm_b", "spied_b")] == [0, None, 1, 1]
+
+
+def test_namesakes_of_tables_and_roles_widen_no_rights(shop):
+    shop.sql("CREATE ROLE bob; CREATE ROLE ann; CREATE ROLE eve")
+    for table in ("mail", "wages"):
+        shop.fill(table, 3)
+    shop.sql("GRANT SELECT ON mail TO bob, ann; ALTER TABLE mail OWNER TO eve; GRANT SELECT ON wages TO intern", "DROP TABLE mail, wages",
+             "DROP ROLE bob, eve; CREATE ROLE bob; CREATE ROLE eve; ALTER ROLE ann RENAME TO anne; CREATE ROLE ann",
+             "CREATE TABLE wages (); GRANT SELECT ON wages TO intern; ALTER TABLE wages OWNER TO clerk, ENABLE ROW LEVEL SECURITY")
+    assert "grants to intern are left out" in shop.restore("wages")
+    assert [shop.sees(role, "SELECT count(*) FROM wages_restored") for role in ("intern", "clerk")] == [None, None]
+    assert "bob, eve" in shop.restore("mail")
+    assert [shop.sees(role, "SELECT count(*) FROM mail") for role in ("bob", "eve", "ann", "anne")] == [None, None, None, 3]
+
+
+def test_rows_come_back_as_they_were_whatever_its_rules_say_today(shop):
+    shop.sql(f"""
+CREATE FUNCTION vat(numeric) RETURNS numeric IMMUTABLE LANGUAGE sql AS 'SELECT $1 * 1.19';
+CREATE FUNCTION follows(int) RETURNS bool LANGUAGE plpgsql AS 'BEGIN RETURN $1 = 1 OR EXISTS (SELECT FROM bills WHERE id = $1 - 1); END';
+CREATE DOMAIN address varchar(9); CREATE DOMAIN sender address; CREATE DOMAIN amount int CHECK (VALUE > 0);
+CREATE TABLE bills (id int CHECK (follows(id)), net numeric(6, 2), gross numeric GENERATED ALWAYS AS (vat(net)) STORED, sender sender, parts amount[],
+  at timestamptz DEFAULT now() CHECK (at > now() - interval '1s'), flags bit(3), code char(4), note xml,
+  {", ".join(f"c{number} float8 DEFAULT random()" for number in range(480))}) PARTITION BY LIST (sender);
+CREATE TABLE bills_old PARTITION OF bills FOR VALUES IN ('a@b'); CREATE TABLE bills_rest PARTITION OF bills DEFAULT""",
+             "INSERT INTO bills (id, net, sender, parts, flags, code, note) VALUES (1, 100, 'old', '{1, 2}', '101', 'ab', 'a<b/>')",
+             "INSERT INTO bills (id, net, sender) VALUES (2, 200, 'a@b')", "ALTER DOMAIN address ADD CHECK (VALUE LIKE '%@%') NOT VALID",
+             "CREATE OR REPLACE FUNCTION vat(numeric) RETURNS numeric IMMUTABLE LANGUAGE sql AS 'SELECT $1 * 1.25'")
+    if shop.leader().status()["server_version"] < 170000:  # later ones build no such index
+        shop.sql("CREATE FUNCTION taxed(numeric) RETURNS numeric IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN vat($1); END'",
+                 "CREATE INDEX ON bills (taxed(net))")
+    had = shop.digest("bills"), shop.definition("bills*")
+    shop.sql("DROP TABLE bills")
+    shop.restore("bills")
+    assert (shop.digest("bills"), shop.definition("bills*")) == had
+    assert shop.sql("INSERT INTO bills (id, net, sender) VALUES (3, 100, 'c@d') RETURNING gross") == [(125,)]
+    for wrong in ("(9, 'c@d')", "(1, 'nobody')"):
+        with pytest.raises(psycopg2.errors.CheckViolation):
+            shop.sql(f"INSERT INTO bills (id, sender) VALUES {wrong}")
+
+
+def test_the_large_objects_of_deleted_rows_come_along(shop):
+    shop.sql("CREATE EXTENSION lo; CREATE TABLE scans (id int, image lo); GRANT ALL ON scans TO clerk",
+             "CREATE TRIGGER unlinks BEFORE DELETE ON scans FOR EACH ROW EXECUTE FUNCTION lo_manage(image)", "SET ROLE clerk",
+             "INSERT INTO scans SELECT n, lo_from_bytea(0, repeat(md5(n::text), CASE n WHEN 1 THEN 40000 ELSE n - 2 END)::bytea) FROM generate_series(1, 120) n",
+             "INSERT INTO scans VALUES (0, NULL)")
+    [(shared,)] = shop.sql("SELECT image FROM scans WHERE id = 3")
+    shop.sql(f"GRANT SELECT ON LARGE OBJECT {shared} TO reader")
+    objects = "SELECT oid, lomowner, md5(lo_get(oid)) FROM pg_largeobject_metadata ORDER BY 1"
+    had = shop.sql(objects)
+    shop.sql("DELETE FROM scans WHERE id <= 110")
+    said = shop.restore("scans", answer="1\n")
+    assert shop.sql(objects) == had and len(had) == 120 and "110 large objects" in said
+    assert [shop.sees(role, f"SELECT length(lo_get({shared}))") for role in ("clerk", "reader", "intern")] == [32, 32, None]
+
+
+def test_names_of_another_encoding_are_printed_in_utf8(shop):
+    shop.sql("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0")
+    rows = shop.fill("größe", database="latin")
+    shop.sql("DROP TABLE größe", database="latin")
+    assert 'public."größe" is back' in shop.restore("größe")
+    assert shop.digest("größe", database="latin") == rows
+
+
 @pytest.mark.parametrize("tables", ["ALL TABLES", "TABLES IN SCHEMA sales"])
 def test_a_subscriber_goes_on_and_gets_none_of_its_rows(shop, tables):
     if "SCHEMA" in tables and shop.nodes[0].status()["server_version"] < 150000:
@@ -168,7 +262,7 @@ def test_a_subscriber_goes_on_and_gets_none_of_its_rows(shop, tables):
         return lambda: shop.sql(f"SELECT FROM {table} WHERE id = {number}", **there)
 
     try:
-        shop.sql("DROP TABLE sales.sent", "TRUNCATE sales.cleared", **here)
+        shop.sql("ALTER TABLE sales.sent ADD CHECK (id > 0)", "DROP TABLE sales.sent", "TRUNCATE sales.cleared", **here)
         plan = shop.restore("cleared", "--database", here["database"], "--dry-run")
         for table in rows:
             shop.restore(table, "--database", here["database"])

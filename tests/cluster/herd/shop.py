@@ -32,6 +32,15 @@ class Shop(DayTwo):
         connection.autocommit = True
         return connection
 
+    def connect_to_copy(self):
+        connection = psycopg2.connect(host=self.copy, port=5432, user="postgres")
+        connection.autocommit = True
+        return connection
+
+    def definition(self, tables):
+        dump = system.output(system.POSTGRES_BIN / "pg_dump", "--schema-only", "--table", tables, self.wait_leader().dsn() + " connect_timeout=30")
+        return [line for line in dump.splitlines() if not line.startswith("\\")]
+
     def sql(self, *statements, database="postgres"):
         return sql.in_session(self.connect(database), *statements)
 
@@ -65,7 +74,7 @@ class Shop(DayTwo):
     def fill_waiting(self, table):
         """Whoever inserts into it waits while the advisory lock 1 is held."""
         self.sql("CREATE OR REPLACE FUNCTION waits() RETURNS bool LANGUAGE sql AS 'SELECT pg_advisory_xact_lock_shared(1) IS NOT NULL'",
-                 f"CREATE TABLE {table} (id int CHECK (waits())); INSERT INTO {table} SELECT generate_series(1, 50)")
+                 f"CREATE DOMAIN {table}_id int CHECK (waits()); CREATE TABLE {table} (id {table}_id); INSERT INTO {table} SELECT generate_series(1, 50)")
         return self.digest(table)
 
     def is_waiting(self):

@@ -1,5 +1,7 @@
 #include "operations/steps/table/naming.hpp"
 
+#include <boost/algorithm/hex.hpp>
+
 namespace matriarch::operations::one_table {
 namespace {
 
@@ -62,6 +64,15 @@ std::string tree_of(std::uint32_t table) {
   UNION SELECT inhrelid FROM tree JOIN pg_inherits ON inhparent = tree.oid JOIN pg_class child ON child.oid = inhrelid
     WHERE child.relkind IN ('r', 'p') AND child.relpersistence <> 't') SELECT oid FROM tree)",
                      table);
+}
+
+std::string in_utf8(Session& session, const std::string& text) {
+  if (std::ranges::all_of(text, [](unsigned char byte) { return byte < 0x80; })) return text;
+  const Words converted = session.ask_column(fmt::format(
+      "SELECT encode(convert(decode('{}', 'hex'), encoding, 'UTF8'), 'hex') FROM getdatabaseencoding() encoding "
+      "WHERE encoding NOT IN ('UTF8', 'SQL_ASCII')",
+      boost::algorithm::hex(text)));
+  return converted.empty() ? text : boost::algorithm::unhex(converted.front());
 }
 
 std::uint32_t oid_in(const std::string& text) {

@@ -25,6 +25,8 @@ void in_each_database(const Login& any, const LoginTo& login_to, const TableName
 std::vector<TableInCopy> tables_named(Session& session, const TableName& name, std::uint32_t oid = 0);
 // A query for the OIDs of that table and of all its partitions and children, but foreign ones.
 std::string tree_of(std::uint32_t table);
+// For the operator, a text with names in the encoding of the session's database.
+std::string in_utf8(Session& session, const std::string& text);
 std::uint32_t oid_in(const std::string& text);
 
 }  // namespace matriarch::operations::one_table

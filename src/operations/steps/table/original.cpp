@@ -71,11 +71,10 @@ Original read_parts(Session& copy, Oid table) {
   if (!unlogged.empty())
     original.warnings.push_back("these partitions are empty, for they were unlogged: " + joined(unlogged, ", "));
   for (const Words& row : copy.ask(fmt::format(R"(
-SELECT attrelid, quote_ident(attname), format_type(atttypid, atttypmod) FROM pg_attribute
-WHERE attrelid IN ({}) AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum)",
+SELECT attrelid, quote_ident(attname) FROM pg_attribute
+WHERE attrelid IN ({}) AND attnum > 0 AND NOT attisdropped AND attgenerated <> 'v' ORDER BY attnum)",
                                                tree_of(table)))) {
     original.parts.at(oid_in(row[0])).columns.push_back(row[1]);
-    original.parts.at(oid_in(row[0])).types.push_back(row[2]);
   }
   return original;
 }

@@ -18,7 +18,7 @@ struct Part {
   std::string name;                   // as the catalog has it
   std::string schema, there, staged;  // as SQL writes them: its schema, its name in the copy and in the statements
   bool is_unlogged = false;
-  Words columns = {}, types = {};  // without generated ones
+  Words columns = {};  // without virtual ones
 
   bool is_table() const { return kind == Kind::kTable || kind == Kind::kPartitioned; }
 };

@@ -45,8 +45,15 @@ std::map<Oid, std::string> by_relation(Session& session, std::string_view value,
 constexpr std::string_view kGuards = R"(ROW(relnamespace, relrowsecurity, relforcerowsecurity, ARRAY(
   SELECT ROW(polcmd, polpermissive, polroles, polqual::text, polwithcheck::text)::text FROM pg_policy WHERE polrelid = c.oid ORDER BY polname)))";
 
-Words roles_of(Session& session) {
-  return session.ask_column("SELECT oid::regrole::text FROM pg_roles UNION ALL SELECT 'PUBLIC'");
+// Without those to roles that are gone.
+Grants as_named_today(const Grants& grants, const Texts& roles) {
+  Grants named;
+  for (Grant grant : grants) {
+    if (!roles.contains(grant.grantee)) continue;
+    grant.grantee = roles.at(grant.grantee);
+    named.insert(std::move(grant));
+  }
+  return named;
 }
 
 // Takes away the grants that `go`, but not an owner's, and says why.
@@ -68,36 +75,104 @@ bool is_covered_by(const Grants& grants, const Grant& wanted) {
   return has_for(wanted.column) || has_for("");
 }
 
-void narrow_to_living_table(Session& copy, Session& living, const std::string& relations, Rights& rights) {
-  const auto owners = by_relation(living, "relowner::regrole", relations);
+// The relation that stands for each part today: the part itself, or else one that has taken its name. In a database
+// that was made anew, the same OIDs mean other things.
+std::map<Oid, Oid> successors_of(Session& copy, Session& living, const Original& original) {
+  const std::string database = "SELECT oid FROM pg_database WHERE datname = current_database()";
+  const bool is_same_database = copy.ask_one(database) == living.ask_one(database);
+  std::map<Oid, Oid> successors;
+  for (const auto& [oid, part] : original.parts) {
+    if (part.kind == Part::Kind::kIndex) continue;
+    const Words found =
+        living.ask_column(fmt::format("SELECT oid FROM pg_class WHERE oid IN ({0}, to_regclass({1})) AND relkind IN "
+                                      "('r', 'p', 'S') ORDER BY oid <> {0}",
+                                      is_same_database ? oid : 0, sql_literal(part.there)));
+    if (!found.empty()) successors[oid] = oid_in(found.front());
+  }
+  return successors;
+}
+
+// A namesake's owner gets nothing: anybody who may create tables could have made it.
+void narrow_to_living_table(Session& copy, Session& living, const Original& original, Rights& rights) {
+  const std::map<Oid, Oid> successors = successors_of(copy, living, original);
+  const std::string relations = oid_array(successors | std::views::values);
   const Grants today = grants_on(living, relations);
-  for (const auto& [oid, owner] : owners) rights.owners[oid] = owner;
-  std::ranges::copy_if(today, std::inserter(rights.grants, rights.grants.end()), [&](const Grant& grant) {
-    return grant.column.empty() && grant.grantee == rights.owners.at(grant.object);
+  for (const auto& [oid, owner] : by_relation(living, "relowner::regrole", relations)) {
+    if (successors.contains(oid) && successors.at(oid) == oid) rights.owners[oid] = owner;
+  }
+  withhold(rights, "the living table does not have them", [&](Grant grant) {
+    if (!successors.contains(grant.object)) return false;
+    grant.object = successors.at(grant.object);
+    return !is_covered_by(today, grant);
   });
-  withhold(rights, "the living table does not have them any more",
-           [&](const Grant& grant) { return owners.contains(grant.object) && !is_covered_by(today, grant); });
-  const auto guards_then = by_relation(copy, kGuards, relations);
-  const auto is_as_then = [&](const auto& one) { return guards_then.at(one.first) == one.second; };
-  if (!std::ranges::all_of(by_relation(living, kGuards, relations), is_as_then))
-    withhold(rights, "the living table's row security or schema has changed since", [](const Grant&) { return true; });
+  const auto guards_then = by_relation(copy, kGuards, oid_array(successors | std::views::keys)),
+             guards_today = by_relation(living, kGuards, relations);
+  const auto is_as_then = [&](const auto& one) { return guards_then.at(one.first) == guards_today.at(one.second); };
+  if (!std::ranges::all_of(successors, is_as_then))
+    withhold(rights, "the living table has another row security or schema", [](const Grant&) { return true; });
 }
 
 // A grant on a table was of no use to a role that could not enter its schema.
 void narrow_to_former_schema(Session& copy, Session& living, const std::string& schema, const Original& original,
-                             Rights& rights) {
-  const Grants then = grants_on_schema(copy, schema);
+                             const Texts& roles, Rights& rights) {
+  const Grants then = as_named_today(grants_on_schema(copy, schema), roles);
   const auto is_new = [&](const Grant& grant) {
     return grant.privilege == "USAGE" && !is_covered_by(then, {0, "", grant.grantee, "USAGE"});
   };
   if (std::ranges::none_of(grants_on_schema(living, schema), is_new)) return;
-  const Words admitted = copy.ask_column(fmt::format(R"(
+  Words admitted;
+  for (const std::string& role : copy.ask_column(fmt::format(R"(
 SELECT oid::regrole::text FROM pg_roles WHERE has_schema_privilege(oid, {0}::regnamespace, 'USAGE')
 UNION ALL SELECT 'PUBLIC' WHERE has_schema_privilege('public', {0}::regnamespace, 'USAGE'))",
-                                                     sql_literal(schema)));
+                                                             sql_literal(schema)))) {
+    if (roles.contains(role)) admitted.push_back(roles.at(role));
+  }
   withhold(rights, fmt::format("the schema {} admits more roles than it did", schema), [&](const Grant& grant) {
     return original.parts.at(grant.object).schema == schema && !has(admitted, grant.grantee);
   });
+}
+
+// The statements that make the policies know roles only by their names.
+void narrow_to_roles_of_policies(Session& copy, const std::string& relations, const Texts& roles, Rights& rights) {
+  for (const std::string& role : copy.ask_column(fmt::format(
+           "SELECT role::regrole FROM pg_policy, unnest(polroles) role WHERE polrelid = ANY ({}) AND role <> 0",
+           relations))) {
+    if (!roles.contains(role) || roles.at(role) != role)
+      withhold(rights, fmt::format("a policy names {}, which is another role today", role),
+               [](const Grant&) { return true; });
+  }
+}
+
+// The owners and grants of the copy, for the roles that are still there.
+Rights former_rights(Session& copy, Session& living, const std::string& relations, const Texts& roles) {
+  const Grants grants = grants_on(copy, relations);
+  Rights rights{by_relation(copy, "relowner::regrole", relations), {}, as_named_today(grants, roles), {}};
+  std::set<std::string> gone;
+  for (const Grant& grant : grants) {
+    if (!roles.contains(grant.grantee)) gone.insert(grant.grantee);
+  }
+  const std::string superuser = living.ask_one("SELECT oid::regrole FROM pg_roles WHERE rolname = session_user");
+  for (auto& [oid, owner] : rights.owners) {
+    rights.former_owners[oid] = roles.contains(owner) ? roles.at(owner) : "";
+    if (!roles.contains(owner)) gone.insert(owner);
+    owner = roles.contains(owner) ? roles.at(owner) : superuser;
+  }
+  if (!gone.empty())
+    rights.warnings.push_back(fmt::format(
+        "these roles have been dropped since, and a new one of the same name gets nothing: {}", joined(gone, ", ")));
+  return rights;
+}
+
+// A new owner gets what the former one had.
+void hand_over(Session& copy, const std::string& relations, const Original& original, Rights& rights) {
+  const auto owners = by_relation(copy, "relowner::regrole", relations);
+  for (Grant grant : grants_on(copy, relations)) {
+    if (grant.grantee != owners.at(grant.object)) continue;
+    grant.grantee = rights.owners.at(grant.object);
+    rights.grants.insert(std::move(grant));
+  }
+  if (const std::string& owner = rights.owners.at(original.root); owner != rights.former_owners.at(original.root))
+    rights.warnings.push_back(fmt::format("it belonged to {}, and belongs to {} now", owners.at(original.root), owner));
 }
 
 // `objects` has the words by which GRANT knows each, as in "TABLE public.orders".
@@ -117,19 +192,25 @@ void replace_grants(Session& living, const std::map<Oid, std::string>& objects, 
 
 }  // namespace
 
+Texts roles_today(Session& copy, Session& living) {
+  const std::string query = "SELECT oid, oid::regrole FROM pg_roles";
+  Texts names, roles{{"PUBLIC", "PUBLIC"}};
+  for (const Words& row : living.ask(query)) names[row[0]] = row[1];
+  for (const Words& row : copy.ask(query)) {
+    if (names.contains(row[0])) roles[row[1]] = names.at(row[0]);
+  }
+  return roles;
+}
+
 Rights rights_to_give(Session& copy, Session& living, const Original& original) {
   const std::string relations = oid_array(original.parts | std::views::keys);
-  Rights rights{by_relation(copy, "relowner::regrole", relations), grants_on(copy, relations), {}};
-  // In a database that was made anew, the same OIDs mean other things.
-  const std::string database = "SELECT oid FROM pg_database WHERE datname = current_database()";
-  if (copy.ask_one(database) == living.ask_one(database)) narrow_to_living_table(copy, living, relations, rights);
+  const Texts roles = roles_today(copy, living);
+  Rights rights = former_rights(copy, living, relations, roles);
+  narrow_to_living_table(copy, living, original, rights);
+  hand_over(copy, relations, original, rights);
   for (const std::string& schema : original.schemas | std::views::values)
-    narrow_to_former_schema(copy, living, schema, original, rights);
-  const Words roles = roles_of(living);
-  for (const std::string& owner : rights.owners | std::views::values) {
-    if (!has(roles, owner)) throw Failure(fmt::format("its owner is gone: CREATE ROLE {}, and repeat this", owner));
-  }
-  withhold(rights, "there are no such roles any more", [&](const Grant& grant) { return !has(roles, grant.grantee); });
+    narrow_to_former_schema(copy, living, schema, original, roles, rights);
+  narrow_to_roles_of_policies(copy, relations, roles, rights);
   return rights;
 }
 
@@ -158,14 +239,22 @@ void give_rights(Session& living, const Rights& rights, const std::map<Oid, Oid>
     throw Failure("it has not got exactly the rights of the original: does an event trigger change them?");
 }
 
+void give_rights_on_large_object(Session& copy, Session& living, const Texts& roles, Oid object) {
+  const std::string list = fmt::format(
+      "SELECT 0, NULL::name, coalesce(lomacl, acldefault('L', lomowner)) FROM pg_largeobject_metadata WHERE oid = {}",
+      object);
+  replace_grants(living, {{0, fmt::format("LARGE OBJECT {}", object)}}, grants_in(living, list),
+                 as_named_today(grants_in(copy, list), roles));
+}
+
 void make_schema_again(Session& copy, Session& living, const std::string& schema) {
-  const Words roles = roles_of(living);
+  const Texts roles = roles_today(copy, living);
   const std::string owner = copy.ask_one(
       fmt::format("SELECT nspowner::regrole FROM pg_namespace WHERE oid = {}::regnamespace", sql_literal(schema)));
-  living.ask(fmt::format("CREATE SCHEMA {} AUTHORIZATION {}", schema, owner));
-  Grants wanted = grants_on_schema(copy, schema);
-  std::erase_if(wanted, [&](const Grant& grant) { return !has(roles, grant.grantee); });
-  replace_grants(living, {{0, "SCHEMA " + schema}}, grants_on_schema(living, schema), wanted);
+  living.ask(fmt::format("CREATE SCHEMA {} AUTHORIZATION {}", schema,
+                         roles.contains(owner) ? roles.at(owner) : "SESSION_USER"));
+  replace_grants(living, {{0, "SCHEMA " + schema}}, grants_on_schema(living, schema),
+                 as_named_today(grants_on_schema(copy, schema), roles));
 }
 
 }  // namespace matriarch::operations::one_table

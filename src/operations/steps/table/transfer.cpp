@@ -1,10 +1,14 @@
 #include "operations/steps/table/transfer.hpp"
 
+#include <boost/algorithm/string/replace.hpp>
 #include <ranges>
 #include <span>
 
 #include "checks/words.hpp"
 #include "operations/steps/places.hpp"
+#include "operations/steps/table/builder.hpp"
+#include "operations/steps/table/large_objects.hpp"
+#include "operations/steps/table/loading.hpp"
 #include "operations/steps/table/naming.hpp"
 #include "operations/steps/table/publications.hpp"
 #include "operations/steps/table/rights.hpp"
@@ -23,6 +27,9 @@ WHERE NOT EXISTS (SELECT FROM pg_class WHERE relname = candidate::name AND oid <
     AND relnamespace IN (to_regnamespace({schema}), (SELECT relnamespace FROM pg_class WHERE oid = {own})))
   AND NOT EXISTS (SELECT FROM pg_type WHERE typname = candidate::name AND typnamespace = to_regnamespace({schema}))
 LIMIT 1)";
+
+// The SQLSTATEs for a function, a table, and a type or the like.
+constexpr std::array<std::string_view, 3> kUnknownNames{"42883", "42P01", "42704"};
 
 constexpr std::string_view kRowSecurity =
     "SELECT relrowsecurity, relforcerowsecurity, (SELECT count(*) FROM pg_policy WHERE polrelid = c.oid) "
@@ -67,14 +74,15 @@ class Transfer {
     choose_name(new_name);
     const Rights rights = rights_to_give(copy_, living_, original_);
     result_.warnings.append_range(rights.warnings);
-    builder_ = builder_among(rights);
+    builder_ = choose_builder(copy_, living_, original_, rights);
+    open_generated_columns(copy_, oid_array(original_.parts | std::views::keys));
     begin();
     const Words lent = lend_tablespaces();
     Sandbox sandbox(living_, builder_);
     sandbox.run(original_.before_rows);
     fill_unseen_by_subscribers(sandbox);
     tell_progress("building the indexes");
-    sandbox.run(original_.after_rows);
+    build_indexes(sandbox);
     sandbox.close();
     for (const std::string& tablespace : lent)
       living_.ask(fmt::format("REVOKE CREATE ON TABLESPACE {} FROM {}", tablespace, builder_));
@@ -82,9 +90,13 @@ class Transfer {
     compare();
     move_into_place();
     give_rights(living_, rights, made_);
+    if (!is_beside_) tell_what_is_left_out();
+    result_.name = in_utf8(copy_, result_.name);
+    for (Words* texts : {&result_.warnings, &result_.left_out}) {
+      for (std::string& text : *texts) text = in_utf8(copy_, text);
+    }
     tell_progress("committing");
     living_.ask("COMMIT", kLongestStep);
-    if (!is_beside_) tell_what_is_left_out();
     return result_;
   }
 
@@ -118,20 +130,11 @@ class Transfer {
     is_beside_ = name_ != root_.name;
   }
 
-  // A superuser builds it only if no other role owns a part of it.
-  std::string builder_among(const Rights& rights) {
-    const Words superusers = living_.ask_column("SELECT oid::regrole FROM pg_roles WHERE rolsuper");
-    Words owners{rights.owners.at(original_.root)};
-    owners.append_range(rights.owners | std::views::values);
-    const Words ordinary = without(owners, superusers);
-    return ordinary.empty() ? owners.front() : ordinary.front();
-  }
-
   // As a replica's session, it fires none of the site's ordinary event triggers.
   void begin() {
     if (living_.connection().server_version() >= 140000) living_.ask("SET client_connection_check_interval = '1s'");
     living_.ask("BEGIN; SET LOCAL session_replication_role = replica; SET LOCAL search_path = pg_catalog, pg_temp");
-    living_.ask("SET LOCAL synchronous_commit = on");
+    living_.ask("SET LOCAL synchronous_commit = on; SET LOCAL xmloption = content");
     for (const auto& [staging, schema] : original_.schemas) {
       living_.ask(fmt::format("CREATE SCHEMA {0}; GRANT ALL ON SCHEMA {0} TO {1}", staging, builder_));
       if (!living_.ask_one(fmt::format("SELECT to_regnamespace({})", sql_literal(schema))).empty()) continue;
@@ -168,49 +171,70 @@ class Transfer {
   // decoded, and neither is the rewrite that makes it logged, by which the standbys get them.
   void fill_unseen_by_subscribers(Sandbox& sandbox) {
     const bool is_decoded = would_be_decoded();
-    make_landing();
     for (const Part& part : tables_with_rows()) {
-      if (part.is_unlogged) continue;
+      if (part.is_unlogged || part.columns.empty()) continue;
       if (is_decoded) sandbox.run(fmt::format("ALTER TABLE {} SET UNLOGGED", part.staged));
-      fill(sandbox, part);
+      without_rules(living_, part.staged, [&] { fill(sandbox, part); });
       if (is_decoded) sandbox.run(fmt::format("ALTER TABLE {} SET LOGGED", part.staged));
     }
-    living_.ask("DROP TABLE pg_temp.landing");
+    living_.ask("DROP TABLE IF EXISTS pg_temp.landing");
   }
 
-  // COPY cannot run in the sandbox, and would check the owner's constraints. So the rows first land as text.
-  void make_landing() {
-    Words columns;
-    for (const Part& part : tables_with_rows()) {
-      while (columns.size() < part.columns.size()) columns.push_back(fmt::format("c{} text", columns.size()));
-    }
-    living_.ask(fmt::format("CREATE TEMPORARY TABLE landing ({}); GRANT SELECT ON pg_temp.landing TO {}",
-                            joined(columns, ", "), builder_));
+  // The owner's functions may count on it.
+  std::string usual_search_path() const { return joined(original_.schemas | std::views::values, ", ") + ", public"; }
+
+  void make_landing(const Words& columns) {
+    if (std::exchange(landing_, columns) == columns) return;
+    living_.ask(
+        fmt::format("DROP TABLE IF EXISTS pg_temp.landing; CREATE TEMPORARY TABLE landing ({}); GRANT SELECT ON "
+                    "pg_temp.landing TO {}",
+                    joined(columns, ", "), builder_));
   }
 
   void fill(Sandbox& sandbox, const Part& part) {
-    if (part.columns.empty()) return;
-    Words landed, values;
-    for (const std::string& type : part.types) {
-      landed.push_back(fmt::format("c{}", landed.size()));
-      values.push_back(fmt::format("{}::{}", landed.back(), type));
-    }
+    const Landing landing = landing_for(living_, part);
+    make_landing(landing.columns);
+    const std::string name = in_utf8(copy_, part.there);
     constexpr std::uint64_t kBetweenLooks = 16U << 20U;
     std::uint64_t passed = 0;
     const auto watch = [&](std::size_t bytes) {
       if (passed / kBetweenLooks != (passed + bytes) / kBetweenLooks || passed == 0) {
-        require_room(place_, passed);
-        tell_progress(fmt::format("copying {}: {} so far", part.there, checks::bytes_text(passed)));
+        require_room(place_, 0);
+        tell_progress(fmt::format("copying {}: {} so far", name, checks::bytes_text(passed)));
       }
       passed += bytes;
     };
-    copy_.pipe_to(living_, copy_out(part.there, part),
-                  fmt::format("COPY pg_temp.landing ({}) FROM STDIN", joined(landed, ", ")), watch, kLongestStep);
-    // The owner's functions may count on the usual search path.
-    sandbox.run(fmt::format(R"(SET search_path = {}, public; SET xmloption = content;
-INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE SELECT {} FROM pg_temp.landing)",
-                            part.schema, part.staged, joined(part.columns, ", "), joined(values, ", ")));
+    copy_.pipe_to(living_, copy_out(part.there, part), "COPY pg_temp.landing FROM STDIN", watch, kLongestStep);
+    for (const std::string& column : landing.oids)
+      result_.large_objects += bring_large_objects(
+          copy_, living_, fmt::format("SELECT {0} FROM pg_temp.landing WHERE {0} IS NOT NULL", column), watch);
+    sandbox.run(
+        fmt::format("SET search_path = {}; INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE SELECT {} FROM pg_temp.landing",
+                    usual_search_path(), part.staged, joined(part.columns, ", "), joined(landing.values, ", ")));
     living_.ask("TRUNCATE pg_temp.landing");
+  }
+
+  // pg_dump's empty search path is the safer one, so the other is only for functions that fail without it. ANALYZE runs
+  // them as the table's owner by itself, and takes partitions along.
+  void build_indexes(Sandbox& sandbox) {
+    const auto build = [&](const std::string& path) {
+      const auto setting = [](const std::string& to) {
+        return fmt::format("set_config('search_path', {}, false)", sql_literal(to));
+      };
+      sandbox.run(boost::replace_first_copy(original_.after_rows, setting(""), setting(path)));
+      living_.ask(
+          fmt::format("SELECT {}; ANALYZE {}; SET search_path = pg_catalog, pg_temp", setting(path), root_.staged),
+          kLongestStep);
+    };
+    living_.ask("SAVEPOINT indexes");
+    try {
+      build("");
+    } catch (const QueryFailed& failure) {
+      if (!std::ranges::contains(kUnknownNames, failure.sqlstate)) throw;
+      living_.ask("ROLLBACK TO indexes");
+      build(usual_search_path());
+    }
+    living_.ask("RELEASE indexes");
   }
 
   void find_parts() {
@@ -230,9 +254,10 @@ INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE SELECT {} FROM pg_temp.landing)",
 
   void compare() {
     for (const Part& part : tables_with_rows()) {
-      tell_progress("comparing the rows of " + part.there);
-      const Digest expected = digest_of(copy_, copy_out(part.there, part)),
-                   found = digest_of(living_, copy_out(part.staged, part));
+      tell_progress("comparing the rows of " + in_utf8(copy_, part.there));
+      const Digest expected = digest_of(copy_, copy_out(part.there, part));
+      Digest found;
+      without_rules(living_, part.staged, [&] { found = digest_of(living_, copy_out(part.staged, part)); });
       if (found != expected)
         throw Failure(fmt::format("the rows of {} differ from those of the restored copy: it has {}, and {} have come",
                                   part.there, expected.rows, found.rows));
@@ -243,8 +268,6 @@ INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE SELECT {} FROM pg_temp.landing)",
           copy_.ask(fmt::format(kRowSecurity, oid)) != living_.ask(fmt::format(kRowSecurity, made_.at(oid))))
         throw Failure(fmt::format("the row security of {} has not come back as it was", part.there));
     }
-    // ANALYZE runs as the table's owner by itself, and takes partitions along.
-    living_.ask("ANALYZE " + root_.staged, kLongestStep);
   }
 
   std::string name_today(Oid original) {
@@ -282,6 +305,7 @@ INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE SELECT {} FROM pg_temp.landing)",
   RestoredTable result_;
   fs::path place_;  // of the largest share
   std::string name_, builder_;
+  Words landing_;            // the columns that it has now
   bool is_beside_ = false;   // it has another name than the original
   std::map<Oid, Oid> made_;  // by the original's OIDs
 };
@@ -290,7 +314,26 @@ INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE SELECT {} FROM pg_temp.landing)",
 
 RestoredTable transfer(const Node& node, const PrivateServer& server, const Original& original,
                        const TableOrder& order) {
-  return Transfer(node, server, original, order.database).run(order.new_name);
+  std::string why;
+  try {
+    return Transfer(node, server, original, order.database).run(order.new_name);
+  } catch (const QueryFailed& failure) {
+    // These classes are of data, constraints, names, and what a function raises.
+    const bool is_of_table = has({"22", "23", "3F", "42", "P0"}, failure.sqlstate.substr(0, 2));
+    why = !is_of_table ? failure.what()
+                       : fmt::format(
+                             "the living database does not take the table: {}\nMake there what is missing, or drop or "
+                             "change in the copy what fails, and repeat the command",
+                             failure.what());
+  } catch (const Failure& failure) {
+    why = failure.what();
+  }
+  // It stays as it is if the copy does not answer.
+  failure_of([&] {
+    Session copy(server.login(order.database));
+    why = in_utf8(copy, why);
+  });
+  throw Failure(why);
 }
 
 }  // namespace matriarch::operations::one_table

@@ -1,0 +1,63 @@
+#include "operations/steps/table/builder.hpp"
+
+#include <ranges>
+
+namespace matriarch::operations::one_table {
+namespace {
+
+// The functions, operators and types that the parts {0} use, and whether the building may call them. It evaluates no
+// default or policy, and a CHECK only to attach a table to its parent. But a type may check a mere literal.
+constexpr std::string_view kCode = R"(
+WITH users (classid, objid, runs) AS (SELECT tableoid, oid, true FROM pg_class WHERE oid = ANY ({0})
+  UNION ALL SELECT d.tableoid, d.oid, attgenerated <> '' FROM pg_attrdef d JOIN pg_attribute ON attrelid = adrelid AND attnum = adnum
+    WHERE adrelid = ANY ({0})
+  UNION ALL SELECT tableoid, oid, contype <> 'c' OR conrelid IN (SELECT inhrelid FROM pg_inherits) FROM pg_constraint WHERE conrelid = ANY ({0})
+  UNION ALL SELECT tableoid, oid, false FROM pg_policy WHERE polrelid = ANY ({0}))
+SELECT catalog, CASE catalog WHEN 'pg_proc' THEN refobjid::regprocedure::text WHEN 'pg_operator' THEN refobjid::regoperator::text
+  ELSE refobjid::regtype::text END, bool_or(runs OR catalog = 'pg_type')
+FROM users JOIN pg_depend USING (classid, objid), LATERAL (SELECT refclassid::regclass::text) c (catalog)
+WHERE catalog IN ('pg_proc', 'pg_operator', 'pg_type') GROUP BY 1, 2)";
+
+std::string query_for_author(const std::string& catalog, const std::string& name) {
+  if (catalog == "pg_proc") return "SELECT proowner::regrole FROM pg_proc WHERE oid = to_regprocedure(" + name + ")";
+  if (catalog == "pg_operator")
+    return "SELECT oprowner::regrole FROM pg_operator WHERE oid = to_regoperator(" + name + ")";
+  return "SELECT typowner::regrole FROM pg_type WHERE oid = to_regtype(" + name +
+         ") AND typtype <> 'e' AND typelem NOT IN (SELECT oid FROM pg_type WHERE typtype = 'e')";
+}
+
+// For each role that can change some of that code today, one piece of it.
+Texts authors_of_code(Session& copy, Session& living, const Original& original, bool only_if_it_runs) {
+  Texts authors;
+  for (const Words& row : copy.ask(fmt::format(kCode, oid_array(original.parts | std::views::keys)))) {
+    if (only_if_it_runs && row[2] != "t") continue;
+    for (const std::string& author : living.ask_column(query_for_author(row[0], sql_literal(row[1]))))
+      authors.emplace(author, row[1]);
+  }
+  return authors;
+}
+
+}  // namespace
+
+std::string choose_builder(Session& copy, Session& living, const Original& original, const Rights& rights) {
+  const Words superusers = living.ask_column("SELECT oid::regrole FROM pg_roles WHERE rolsuper");
+  const std::string &owner = rights.owners.at(original.root), &former = rights.former_owners.at(original.root);
+  // A superuser's partition has no row that the owner could not read through the parent.
+  const auto is_owners = [&](const auto& part) {
+    return part.second == owner || (part.first != original.root && has(superusers, part.second) &&
+                                    original.parts.at(original.root).kind == Part::Kind::kPartitioned);
+  };
+  const bool has_one_owner = std::ranges::all_of(rights.owners, is_owners);
+  if (has_one_owner && std::ranges::all_of(rights.former_owners, is_owners)) return owner;
+  const Words ordinary = without(without({owner, former}, superusers), {""});
+  for (const auto& [author, code] : authors_of_code(copy, living, original, !ordinary.empty())) {
+    if (has(superusers, author) || (has_one_owner && author == owner)) continue;
+    throw Failure(fmt::format(
+        "the table has had several owners, and uses {} of {}, which could get at the rows and rights of the others. "
+        "Restore each partition by its own name, or drop in the copy what uses that, and repeat the command",
+        code, author));
+  }
+  return ordinary.empty() ? owner : ordinary.front();
+}
+
+}  // namespace matriarch::operations::one_table

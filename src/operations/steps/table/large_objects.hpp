@@ -1,0 +1,13 @@
+// The large objects that a table's rows name, by a column of the type oid or lo.
+#pragma once
+
+#include "operations/steps/session.hpp"
+
+namespace matriarch::operations::one_table {
+
+// Makes those that the copy has and the living database lacks, with their OIDs, owners and grants. `named` is a query
+// for OIDs in the living database. Returns how many they were. REQUIRES: both sessions are in a transaction.
+std::uint64_t bring_large_objects(Session& copy, Session& living, const std::string& named,
+                                  const std::function<void(std::size_t bytes)>& passed);
+
+}  // namespace matriarch::operations::one_table
