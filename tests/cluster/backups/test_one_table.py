@@ -1,5 +1,4 @@
 """`restore --table` (docs/backups.md, "One table back"), judged by rows."""
-import contextlib
 import json
 import signal
 import time
@@ -7,6 +6,7 @@ import time
 import psycopg2
 import pytest
 from herd import disk, sql, system
+from herd.day_two import VERSION
 from herd.shop import PARTITIONED, Shop
 
 
@@ -208,7 +208,7 @@ CREATE TABLE bills_old PARTITION OF bills FOR VALUES IN ('a@b'); CREATE TABLE bi
              "INSERT INTO bills (id, net, sender, parts, flags, code, note) VALUES (1, 100, 'old', '{1, 2}', '101', 'ab', 'a<b/>')",
              "INSERT INTO bills (id, net, sender) VALUES (2, 200, 'a@b')", "ALTER DOMAIN address ADD CHECK (VALUE LIKE '%@%') NOT VALID",
              "CREATE OR REPLACE FUNCTION vat(numeric) RETURNS numeric IMMUTABLE LANGUAGE sql AS 'SELECT $1 * 1.25'")
-    if shop.leader().status()["server_version"] < 170000:  # later ones build no such index
+    if VERSION < 17:  # later ones build no such index
         shop.sql("CREATE FUNCTION taxed(numeric) RETURNS numeric IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN vat($1); END'",
                  "CREATE INDEX ON bills (taxed(net))")
     had = shop.digest("bills"), shop.definition("bills*")
@@ -246,7 +246,7 @@ def test_names_of_another_encoding_are_printed_in_utf8(shop):
 
 @pytest.mark.parametrize("tables", ["ALL TABLES", "TABLES IN SCHEMA sales"])
 def test_a_subscriber_goes_on_and_gets_none_of_its_rows(shop, tables):
-    if "SCHEMA" in tables and shop.nodes[0].status()["server_version"] < 150000:
+    if "SCHEMA" in tables and VERSION < 15:
         pytest.skip("PostgreSQL 15 has brought such publications")
     here, there = ({"database": f"{side}_{tables.split()[0].lower()}"} for side in ("publisher", "subscriber"))
     for side in (here, there):

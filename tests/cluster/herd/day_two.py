@@ -11,6 +11,8 @@ from . import system
 from .cluster import Herd
 from .system import PROJECT
 
+VERSION = int(system.output(system.POSTGRES_BIN / "postgres", "--version").split()[2][:2])
+
 
 @functools.cache
 def fetched(what):
@@ -23,7 +25,7 @@ class DayTwo(Herd):
                          networked=networked)
         self.repository = system.owned_directory(self.work / "repository")
         if newer_pgbackrest:
-            (self.programs / "pgbackrest").symlink_to(f"{fetched('pgbackrest')}/pgbackrest")
+            (self.programs / "pgbackrest").symlink_to(f"{fetched('pgbackrest' if VERSION < 18 else 'pgbackrest-newest')}/pgbackrest")
         for node in self.nodes:
             file = node.directory / "pgbackrest.conf"
             subprocess.run([*system.unprivileged(), "touch", file], check=True)

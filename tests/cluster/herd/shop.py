@@ -6,9 +6,8 @@ import threading
 import psycopg2
 
 from . import sql, system
-from .day_two import DayTwo
+from .day_two import VERSION, DayTwo
 
-IS_NEWER_THAN_15 = int(system.output(system.POSTGRES_BIN / "postgres", "--version").split()[2][:2]) > 15
 PARTITIONED = """
 CREATE TABLE {0} (id bigserial, region int, note text CHECK (note <> ''), twice bigint GENERATED ALWAYS AS (id * 2) STORED, PRIMARY KEY (id, region))
   PARTITION BY LIST (region);
@@ -23,7 +22,7 @@ INSERT INTO {0} (region, note) SELECT n % 3, md5(n::text) || E'\\t\\\\\\n' FROM 
 class Shop(DayTwo):
     def __init__(self, build, size, wal_megabytes=1):
         """Its WAL files are small, for each search reads them all."""
-        super().__init__(build, size, newer_pgbackrest=IS_NEWER_THAN_15, ttl=20, postgresql={"parameters": {"wal_level": "logical"}})
+        super().__init__(build, size, newer_pgbackrest=VERSION > 15, ttl=20, postgresql={"parameters": {"wal_level": "logical"}})
         for node in self.nodes:
             node.extra["bootstrap"] = {"initdb": [*node.settings()["bootstrap"]["initdb"], {"wal-segsize": str(wal_megabytes)}]}
 
