@@ -6,6 +6,7 @@
 
 #include "postgres/formats/control_data.hpp"
 #include "postgres/formats/version.hpp"
+#include "postgres/process/libpq_environment.hpp"
 
 namespace matriarch::postgres {
 
@@ -41,6 +42,7 @@ Deadline Site::tool_deadline() const {
 asio::awaitable<model::Result<CommandResult, std::string>> run_tool(Site& site, std::string name, std::vector<std::string> arguments,
                                                                    std::vector<std::string> environment, Deadline deadline) {
   Command request{.argv = {site.program(name)}, .environment = std::move(environment)};
+  request.environment.append_range(unwelcome_libpq_variables());  // a server takes PGCLIENTENCODING for a setting
   request.argv.insert(request.argv.end(), std::make_move_iterator(arguments.begin()), std::make_move_iterator(arguments.end()));
   auto outcome = co_await run_child(site.files, std::move(request), deadline);
   if (!outcome) co_return std::unexpected(fmt::format("could not run {}: {}", site.program(name), outcome.error()));
