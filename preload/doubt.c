@@ -31,7 +31,7 @@ static bool may_be_replaced(void) {
 // version 14 on tries its next host.
 static void after_authentication(Port* port, int status) {
   if (next_authentication != NULL) next_authentication(port, status);
-  if (status != STATUS_OK || am_walsender || RecoveryInProgress() || !may_be_replaced()) return;
+  if (status != STATUS_OK || (am_walsender && !am_db_walsender) || RecoveryInProgress() || !may_be_replaced()) return;
   if (superuser_arg(get_role_oid(port->user_name, true))) return;
   ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
                   errmsg("this server is cut off from its cluster, and another may be the primary now"),
