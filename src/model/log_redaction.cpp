@@ -22,34 +22,40 @@ std::string up_to_any(std::string_view text, std::initializer_list<std::string_v
   return fmt::format("{}{}", text.substr(0, end), end < text.size() ? kLeftOut : "");
 }
 
-bool ends_a_process(const LogMessage& message) {
-  return message.label == "FATAL" || message.label == "PANIC";
+bool is_of_session(const LogMessage& message) {
+  return message.prefix.contains('@');
 }
 
-// Any other error may have values without quotes, as those of RAISE do.
-bool is_about_the_server(std::string_view error) {
-  constexpr std::array<std::string_view, 14> kBeginnings{"could not open file ",
-                                                         "could not read block",
-                                                         "could not write ",
-                                                         "could not extend file ",
-                                                         "could not access file ",
-                                                         "invalid page ",
-                                                         "requested WAL ",
-                                                         "requested starting point ",
-                                                         "replication slot ",
-                                                         "out of memory",
-                                                         "out of shared memory",
-                                                         "deadlock detected",
-                                                         "canceling ",
-                                                         "duplicate key "};
-  return std::ranges::any_of(kBeginnings, [&](std::string_view beginning) { return error.starts_with(beginning); });
+// With exit_on_error, any error of a session is FATAL.
+bool ends_a_process(const LogMessage& message) {
+  return message.label == "PANIC" || (message.label == "FATAL" && !is_of_session(message));
+}
+
+// RAISE can say anything, with values and without quotes. So only words of this list are kept.
+constexpr std::string_view kKnownBeginnings =
+    "could not open file |could not read block|could not write |could not extend file |could not access file |"
+    "could not connect |could not receive data |invalid page |page verification failed|requested WAL segment |"
+    "requested starting point |replication slot |out of memory|out of shared memory|deadlock detected|duplicate key |"
+    "canceling statement due to conflict with recovery|canceling statement |canceling autovacuum task|"
+    "canceling the wait for synchronous replication|canceling wait for synchronous replication|"
+    "terminating connection due to administrator command|terminating connection |password authentication failed |"
+    "no pg_hba.conf entry |pg_hba.conf rejects |sorry, too many clients|remaining connection slots |"
+    "number of requested standby connections |the database system is starting up|the database system is shutting down|"
+    "the database system is |archiving write-ahead log file |oldest xmin is far in the past|database |role ";
+
+std::string known_beginning_of(std::string_view text) {
+  for (const std::string_view known : split(kKnownBeginnings, '|')) {
+    if (text.starts_with(known)) return fmt::format("{}{}", known, text == known ? "" : kLeftOut);
+  }
+  return std::string(kLeftOut);
 }
 
 std::string harmless_text(const LogMessage& message) {
   if (ends_a_process(message)) return message.text;
-  if (message.label == "ERROR" && is_about_the_server(message.text)) return up_to_any(message.text, {"\"", "'", "\n"});
-  const bool is_of_session = message.prefix.contains('@');
-  if (is_of_session || (message.label != "LOG" && message.label != "WARNING")) return std::string(kLeftOut);
+  // A parallel worker's prefix has no user.
+  if (message.label == "FATAL" || message.label == "ERROR" || message.label == "WARNING")
+    return known_beginning_of(message.text);
+  if (is_of_session(message) || message.label != "LOG") return std::string(kLeftOut);
   // The prefix may not tell a session. In every language, two blanks follow the duration of a slow statement.
   return up_to_any(message.text, {"  ", "statement: ", "execute ", "AUDIT: ", "\n"});
 }

@@ -109,7 +109,7 @@ def test_events_and_a_report_while_everything_is_down(herd):
     with tarfile.open(file) as archive:
         texts = {entry.name.split("/", 1)[1]: archive.extractfile(entry).read().decode() for entry in archive if entry.isfile()}
     assert "leads the cluster" in texts["events.txt"] and "the store" in texts["missing.txt"]
-    assert json.loads(texts["config-dynamic.json"])["ttl"] == 6 and "ERROR:  [left out]" in texts["logs/postgres-stderr.log"]
+    assert json.loads(texts["config-dynamic.json"])["ttl"] == 6 and "ERROR:  role [left out]" in texts["logs/postgres-stderr.log"]
     assert [name for name, text in texts.items() if "Sesame" in text] == []
     herd.start(120)
 

@@ -21,7 +21,9 @@ TEST(LogRedaction, LeavesOutStatementsAndValuesWhateverThePrefix) {
                            "DETAIL:  Failed process was running: secret", "ERROR:  syntax error at or near \"secret\"",
                            "CONTEXT:  COPY t, line 1: secret", "ANFRAGE:  SELECT 'FATAL:  secret'",
                            "app@shop ERROR:  card secret declined", "ERROR:  out of range: secret",
-                           "app@shop LOG:  secret", "app@shop WARNING:  secret", "matriarch[3]:         secret"}) {
+                           "app@shop ERROR:  canceling order of secret", "WARNING:  odd customer secret",
+                           "app@shop FATAL:  invalid input: secret", "app@shop LOG:  secret",
+                           "app@shop WARNING:  secret", "matriarch[3]:         secret"}) {
     EXPECT_THAT(stderr_without_statements(std::string("[7] ") + line),
                 testing::AllOf(testing::Not(testing::HasSubstr("secret")), testing::EndsWith("[left out]\n")));
   }
