@@ -45,6 +45,7 @@ struct Trials {
   SpotCheck seen;  // the last that was answered
   Trial spot_check, census, sessions, ids, commits, inventory, routers;
   CommitWatch commit_watch;
+  AbsentReaders absent_readers;
   std::map<model::MemberName, std::shared_ptr<Trial>> logins;
   std::shared_ptr<InventoryMemory> memory = std::make_shared<InventoryMemory>();
 
@@ -174,7 +175,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     trials.spot_check.end(std::move(probed), steady_now());
     if (seen) publish(seen->access_stamp);
     if (seen) co_await end_overlong_reports(*site_);
-    if (seen && std::exchange(freed_vacuum_in_round_, round_) != round_) co_await free_vacuum_of_absent_readers(*site_);
+    if (seen) co_await trials.absent_readers.free_vacuum(*site_);
     trials.census.begin({}, steady_now());
     std::optional<Probed> counted;
     if (seen) counted = co_await take_census(*site_, *cluster, in_role_for);
@@ -277,8 +278,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
   bool virtual_ip_waits_ = false;
   std::vector<std::string> mistakes_in_file_;
   Deadline spot_checked_at_, next_round_ = deadline_in(Trial::kPeriod);
-  std::uint64_t round_ = 0;  // a new one makes everything due
-  std::uint64_t freed_vacuum_in_round_ = 0;
+  std::uint64_t round_ = 0;     // a new one makes everything due
   std::uint64_t answered_ = 0;  // the count of asked_ before the last spot check
   Event stirred_, asked_, progressed_;
   std::shared_ptr<Trials> trials_ = std::make_shared<Trials>();

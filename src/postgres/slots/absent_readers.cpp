@@ -37,13 +37,19 @@ asio::awaitable<QueryResult<void>> clear_xmin(Site& site, std::string slot) {
 
 }  // namespace
 
-asio::awaitable<void> free_vacuum_of_absent_readers(Site& site) {
+asio::awaitable<void> AbsentReaders::free_vacuum(Site& site) {
+  const auto before = std::exchange(holds_back_since_, {});
   const auto settings = site.settings;
   for (const auto& [name, longest_report] : settings->dynamic.read_only) {
     const auto holds_back = [slot = model::slot_name_of(name)](const SlotRow& row) {
       return row.name == slot && !row.logical && !row.active && row.has_xmin;
     };
     if (!site.observed.status || std::ranges::none_of(site.observed.status->slots, holds_back)) continue;
+    const model::Instant since = before.contains(name) ? before.at(name) : boot_now();
+    if (boot_now() < since + longest_report) {
+      holds_back_since_[name] = since;
+      continue;
+    }
     const auto cleared = co_await clear_xmin(site, model::slot_name_of(name));
     if (cleared)
       site.info(fmt::format("{} does not stream, so vacuum keeps no rows for its reports", name));

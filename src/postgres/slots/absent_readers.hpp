@@ -2,12 +2,20 @@
 // nobody would.
 #pragma once
 
+#include <map>
+
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
-// Takes the xmin from their idle slots, which keep their WAL. A report that has gone on meanwhile is not cancelled
-// for that: replay waits for it.
-asio::awaitable<void> free_vacuum_of_absent_readers(Site& site);
+class AbsentReaders {
+ public:
+  // Takes the xmin from a slot that has been idle for as long as a report may run; the slot keeps its WAL. Any sooner,
+  // a report might still need the rows, and replay would wait for it.
+  asio::awaitable<void> free_vacuum(Site& site);
+
+ private:
+  std::map<model::MemberName, model::Instant> holds_back_since_;
+};
 
 }  // namespace matriarch::postgres

@@ -88,7 +88,7 @@ def test_readers_behind_replay_are_told_of_the_report_that_it_waits_for(herd):
         assert [session.finish().cursor.fetchone() for session in later] == [(ROWS,)] * 2
 
 
-def test_while_it_is_away_it_holds_back_no_vacuum_and_its_wal_is_kept(herd):
+def test_away_for_longer_than_a_report_it_holds_back_no_vacuum_and_its_wal_is_kept(herd):
     reader, primary = herd.nodes[2], herd.leader()
     slot = "SELECT xmin IS NULL, active, restart_lsn FROM pg_replication_slots WHERE slot_name = 'n3'"
     begin_report(reader)
@@ -97,7 +97,16 @@ def test_while_it_is_away_it_holds_back_no_vacuum_and_its_wal_is_kept(herd):
     system.wait_until(lambda: not primary.query(slot)[0][1], 30, "its stream has ended")
     [(_, _, kept_from)] = primary.query(slot)
     primary.query("UPDATE sales SET amount = 4", "SELECT pg_switch_wal()", "CHECKPOINT")
-    system.wait_until(lambda: primary.query(slot) == [(True, False, kept_from)], 90, lambda: f"vacuum is free: {primary.query(slot)}", every_s=1)
+
+    def slot_after_a_look():
+        herd.ctl("status", node=primary)
+        return primary.query(slot)
+
+    herd.configure(**{"matriarch.read_only.n3": "1h"})
+    assert [slot_after_a_look() for _ in range(5)] == [[(False, False, kept_from)]] * 5, "its report might go on"
+    herd.configure(**{"matriarch.read_only.n3": "2s"})
+    system.wait_until(lambda: slot_after_a_look() == [(True, False, kept_from)], 90, lambda: f"vacuum is free: {primary.query(slot)}", every_s=1)
+    herd.configure(**{"matriarch.read_only.n3": "4h"})
     reader.start()
     herd.wait_healthy(90)
     assert reader.query("SELECT min(amount) FROM sales") == [(4,)]
