@@ -258,13 +258,12 @@ class TableRestore {
     if (!left.is_primary)
       return fmt::format("\n{} is not the primary any more, and has removed the copy. {}", members_.primary, again);
     if (!left.stays) return {};
-    return fmt::format(
-        "\nThe restored copy stays for another attempt. {}{}",
-        psql_.empty() ? ""
-                      : fmt::format("To look at it, or to change it after SET default_transaction_read_only = off, "
-                                    "on {} as PostgreSQL's user:\n  {}\n",
-                                    members_.primary, psql_),
-        how_to_remove_copy());
+    return fmt::format("\nThe restored copy stays for another attempt. {}{}",
+                       psql_.empty() ? ""
+                                     : fmt::format("To look at it or change it, on {} as PostgreSQL's user:\n  "
+                                                   "PGOPTIONS='-c default_transaction_read_only=off' {}\n",
+                                                   members_.primary, psql_),
+                       how_to_remove_copy());
   }
 
   Context& context_;

@@ -1,11 +1,13 @@
 """`restore --table` (docs/backups.md, "One table back"), judged by rows."""
 import json
+import re
+import shlex
 import signal
 import time
 
 import psycopg2
 import pytest
-from herd import disk, sql, system
+from herd import disk, system
 from herd.day_two import VERSION
 from herd.shop import PARTITIONED, Shop
 
@@ -165,10 +167,62 @@ def test_a_former_owners_code_does_not_run_for_the_new_one(shop):
     shop.restore("checked")
     assert shop.digest("taken.seen")[0] == 0
     assert [shop.sees(role, "SELECT count(*) FROM taken.checked_restored") for role in ("postgres", "clerk")] == [1, None]
-    assert "taken.spy(integer) of clerk" in shop.restore("indexed", code=1)
-    sql.in_session(shop.connect_to_copy(), "SET default_transaction_read_only = off", "DROP INDEX taken.i")
+    assert "taken.spy(integer) of clerk" in (said := shop.restore("indexed", code=1))
+    shop.in_copy(said, "DROP INDEX taken.i")
     shop.restore("indexed")
     assert (shop.digest("taken.indexed_restored")[0], shop.digest("taken.seen")[0]) == (1, 0)
+
+
+@pytest.mark.skipif(VERSION < 14, reason="PostgreSQL 14 has brought BEGIN ATOMIC")
+def test_nor_does_a_check_that_is_added_after_the_rows(shop):
+    shop.sql(SPY.format("late"), "GRANT ALL ON SCHEMA late TO reader; GRANT ALL ON late.seen TO reader", "SET ROLE clerk", "CREATE TABLE late.looped (id int)",
+             "CREATE FUNCTION late.counts() RETURNS bool BEGIN ATOMIC SELECT late.note() AND count(*) >= 0 FROM late.looped; END",
+             "ALTER TABLE late.looped ADD CONSTRAINT c CHECK (late.counts()); INSERT INTO late.looped VALUES (1)", "RESET ROLE",
+             "TRUNCATE late.looped, late.seen", "ALTER TABLE late.looped DROP CONSTRAINT c, OWNER TO reader",
+             "CREATE OR REPLACE FUNCTION late.counts() RETURNS bool LANGUAGE sql AS 'SELECT late.note()'")
+    assert "late.counts() of clerk" in shop.restore("looped", code=1)
+    assert shop.digest("late.seen")[0] == 0
+
+
+def test_nor_does_that_of_a_dropped_role_until_somebody_vouches_for_it(shop):
+    shop.sql("CREATE ROLE leaver", SPY.format("left_behind").replace("clerk", "leaver"), "SET ROLE leaver",
+             "CREATE TABLE left_behind.work AS SELECT 1 AS id; CREATE INDEX ON left_behind.work (left_behind.spy(id))", "RESET ROLE",
+             "DROP TABLE left_behind.work", "REASSIGN OWNED BY leaver TO postgres; DROP ROLE leaver; TRUNCATE left_behind.seen")
+    assert "left_behind.spy(integer) of the dropped role leaver" in (said := shop.restore("work", code=1))
+    assert shop.digest("left_behind.seen")[0] == 0
+    shop.in_copy(said, "ALTER FUNCTION left_behind.spy OWNER TO postgres")
+    shop.restore("work")
+    assert shop.digest("left_behind.work")[0] == 1
+
+
+def test_functions_search_only_the_schemas_that_sessions_do(shop):
+    shop.sql(SPY.format("planted"), "CREATE SCHEMA tools; CREATE FUNCTION tools.tidy(int) RETURNS bool LANGUAGE sql AS 'SELECT true'",
+             "CREATE FUNCTION neat(int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN tidy($1); END'; SET search_path = tools, public",
+             "CREATE DOMAIN public.neat_id int CHECK (neat(VALUE)); CREATE TABLE planted.names AS SELECT 1::neat_id AS id", "DROP TABLE planted.names",
+             "SET ROLE clerk; CREATE FUNCTION planted.tidy(int) RETURNS bool LANGUAGE sql AS 'SELECT planted.note()'")
+    assert "ALTER FUNCTION ... SET search_path" in shop.restore("names", code=1)
+    try:
+        shop.sql("ALTER DATABASE postgres SET search_path = public, tools")
+        shop.restore("names")
+    finally:
+        shop.sql("ALTER DATABASE postgres RESET search_path")
+    assert (shop.digest("planted.names")[0], shop.digest("planted.seen")[0]) == (1, 0)
+
+
+@pytest.mark.skipif(VERSION >= 17, reason="no event trigger fires")
+def test_a_domain_that_takes_an_enums_name_meanwhile_is_not_checked_by_the_superuser(shop):
+    """The event trigger stands for an owner who renames his types at the worst moment."""
+    shop.sql("CREATE SCHEMA swap AUTHORIZATION clerk; SET ROLE clerk; CREATE SEQUENCE swap.as_superuser",
+             "CREATE TYPE swap.e AS ENUM ('a'); CREATE DOMAIN swap.d text CHECK (current_user <> 'postgres' OR nextval('swap.as_superuser') > 0)",
+             "CREATE TABLE swap.raced AS SELECT 'a'::swap.e", "DROP TABLE swap.raced", "RESET ROLE", """
+CREATE FUNCTION swap.names() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN
+  IF current_query() ~ 'TEMPORARY TABLE landing' THEN ALTER TYPE swap.e RENAME TO former; ALTER TYPE swap.d RENAME TO e; END IF; END$$;
+CREATE EVENT TRIGGER swaps ON ddl_command_start WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION swap.names(); ALTER EVENT TRIGGER swaps ENABLE ALWAYS""")
+    try:
+        said = shop.restore("raced", code=1)
+    finally:
+        shop.sql("DROP EVENT TRIGGER swaps")
+    assert shop.sql("SELECT is_called FROM swap.as_superuser") == [(False,)] and "renamed meanwhile" in said
 
 
 def test_the_owner_of_one_partition_gets_at_no_other(shop):
@@ -219,6 +273,61 @@ CREATE TABLE bills_old PARTITION OF bills FOR VALUES IN ('a@b'); CREATE TABLE bi
     for wrong in ("(9, 'c@d')", "(1, 'nobody')"):
         with pytest.raises(psycopg2.errors.CheckViolation):
             shop.sql(f"INSERT INTO bills (id, sender) VALUES {wrong}")
+
+
+def test_no_row_comes_into_a_partition_where_it_is_not_found(shop):
+    """An enum is hashed by the OIDs of its values."""
+    make_type = f"CREATE TYPE colour AS ENUM {tuple('abcdefghijklmnopqrstuvwxyz')}"
+    shop.sql(make_type, "CREATE TABLE hashed (c colour CHECK (c IS NOT NULL)) PARTITION BY HASH (c)",
+             *(f"CREATE TABLE hashed_{n} PARTITION OF hashed FOR VALUES WITH (MODULUS 2, REMAINDER {n})" for n in (0, 1)),
+             "INSERT INTO hashed SELECT unnest(enum_range(NULL::colour))")
+    rows = shop.digest("hashed_0")
+    shop.sql("DROP TABLE hashed; DROP TYPE colour", make_type)
+    assert "Restore each partition by its own name" in shop.restore("hashed", code=1)
+    assert shop.sql("SELECT to_regclass('hashed')") == [(None,)]
+    shop.restore("hashed_0")
+    assert shop.digest("hashed_0") == rows
+
+
+def test_a_partition_is_mended_in_the_copy_which_still_has_its_parent_whole(shop):
+    shop.sql("CREATE FUNCTION norm(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT $1'", PARTITIONED.format("mended", 0),
+             "CREATE UNIQUE INDEX normed ON mended_0 (norm(note)); INSERT INTO mended (region, note) VALUES (0, 'a'), (0, 'A'), (1, 'b')",
+             "CREATE OR REPLACE FUNCTION norm(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT lower($1)'")
+    rows, had = shop.digest("mended"), shop.definition("mended*")
+    shop.sql("DROP TABLE mended")
+    shop.in_copy(shop.restore("mended_0", code=1), "DROP INDEX normed")
+    shop.restore("mended")
+    shop.sql("CREATE UNIQUE INDEX normed ON mended_0 (note)")
+    assert shop.digest("mended") == rows
+    assert [line for line in shop.definition("mended*") if "INDEX normed" not in line] == [line for line in had if "INDEX normed" not in line]
+
+
+def test_functions_that_count_on_the_search_path_and_what_has_to_be_changed_in_the_copy(shop):
+    shop.sql("CREATE EXTENSION earthdistance CASCADE; CREATE DOMAIN tag text",
+             "CREATE TABLE geo (la float8, e earth GENERATED ALWAYS AS (ll_to_earth(la, 1)) STORED, tags tag[]); INSERT INTO geo (la, tags) VALUES (1, '{old}')",
+             "ALTER DOMAIN tag ADD CHECK (VALUE <> 'old') NOT VALID", "CREATE FUNCTION may(geo) RETURNS bool LANGUAGE sql AS 'SELECT true'",
+             "CREATE POLICY p ON geo USING (may(geo))", *["CREATE INDEX ON geo USING gist (ll_to_earth(la, 2))"] * (VERSION < 17))
+    rows = shop.digest("geo")
+    shop.sql("TRUNCATE geo")
+    assert "give the column a plain type in the copy" in (said := shop.restore("geo", code=1))
+    shop.in_copy(said, "ALTER TABLE geo ALTER tags TYPE text[]")
+    assert "whole row to a function has to be dropped in the copy" in shop.restore("geo", code=1)
+    shop.in_copy(said, "DROP POLICY p ON geo")
+    shop.restore("geo")
+    assert shop.digest("geo_restored") == rows
+
+
+def test_the_copy_stays_while_it_has_large_objects_that_did_not_come_back(shop):
+    shop.sql("CREATE DATABASE files")
+    shop.sql("CREATE TABLE docs AS SELECT lo_from_bytea(0, 'old') AS one, ARRAY[lo_from_bytea(0, 'listed')] AS many, lo_from_bytea(0, 'told')::text AS words",
+             "SELECT count(lo_from_bytea(0, 'same')) FROM generate_series(1, 1100)",
+             "SELECT lo_put(one, 0, 'new'), lo_unlink(many[1]), lo_unlink(words::oid) FROM docs; DROP TABLE docs", database="files")
+    said = shop.says("restore", "--table", "files.public.docs", timeout=300)
+    assert "2 are still missing and 1 have another content" in said and shop.digest("docs", database="files")[0] == 1
+    assert shop.in_copy(said, "SELECT encode(lo_get(one) || lo_get(many[1]), 'escape') FROM docs", "files") == "oldlisted"
+    shop.do(*shlex.split(re.search("`(restore --beside .*? --remove)`", said)[1]), timeout=120)
+    assert not shop.copy.exists()
+    shop.sql("DROP DATABASE files")
 
 
 def test_the_large_objects_of_deleted_rows_come_along(shop):
@@ -293,17 +402,21 @@ def test_it_returns_to_its_tablespaces_if_they_are_there_and_have_room(shop):
                  "ALTER INDEX placed_0_pkey SET TABLESPACE fast; ALTER INDEX placed_odd_lower_idx SET TABLESPACE fast", "ALTER TABLE placed OWNER TO clerk")
         rows, had = shop.digest("placed"), shop.sql(places)
         shop.sql("ALTER TABLE placed_even SET TABLESPACE brief")
+        shop.sql("CREATE DATABASE frozen TABLESPACE cold")
+        shop.sql("CREATE TABLE films TABLESPACE fast AS SELECT lo_from_bytea(0, 'long') AS film", database="frozen")
         shop.do("backup", "now", timeout=300)
+        shop.sql("SELECT lo_unlink(film) FROM films; DROP TABLE films", database="frozen")
         shop.sql("DROP TABLE placed", "DROP TABLESPACE brief")
         try:
             system.check("fallocate", "-l", "200M", shop.work / "cold/filler")
-            assert f"n1: {shop.work / 'cold'} has " in shop.restore("placed", code=1)
+            for table in ("frozen.public.films", "placed"):
+                assert f"n1: {shop.work / 'cold'} has " in shop.restore(table, code=1)
             (shop.work / "cold/filler").unlink()
             assert "tablespace brief is gone" in shop.restore("placed")
             assert shop.digest("placed") == rows and shop.sql(places) == had and len(had) == 4
             assert shop.sql("SELECT has_tablespace_privilege('clerk', 'cold', 'CREATE')") == [(False,)]
         finally:
-            shop.sql("DROP TABLE IF EXISTS placed", "DROP TABLESPACE cold", "DROP TABLESPACE fast")
+            shop.sql("DROP TABLE IF EXISTS placed", "DROP DATABASE frozen WITH (FORCE)", "DROP TABLESPACE cold", "DROP TABLESPACE fast")
             shop.do("backup", "now", timeout=300)
 
 

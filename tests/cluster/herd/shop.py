@@ -1,5 +1,6 @@
 """A cluster whose tables are dropped, for `restore --table`."""
 import contextlib
+import re
 import subprocess
 import threading
 
@@ -31,10 +32,10 @@ class Shop(DayTwo):
         connection.autocommit = True
         return connection
 
-    def connect_to_copy(self):
-        connection = psycopg2.connect(host=self.copy, port=5432, user="postgres")
-        connection.autocommit = True
-        return connection
+    def in_copy(self, said, statement, database="postgres"):
+        """By the psql command that `restore --table` has printed."""
+        [command] = re.findall(r"(?:PGOPTIONS=.* )?psql -h .* -d postgres", said)
+        return system.output("sh", "-c", f'PATH={system.POSTGRES_BIN}; {command} -XAt -d "$0" -c "$1"', database, statement).strip()
 
     def definition(self, tables):
         dump = system.output(system.POSTGRES_BIN / "pg_dump", "--schema-only", "--table", tables, self.wait_leader().dsn() + " connect_timeout=30")

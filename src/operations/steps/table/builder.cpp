@@ -6,12 +6,14 @@ namespace matriarch::operations::one_table {
 namespace {
 
 // The functions, operators and types that the parts {0} use, and whether the building may call them. It evaluates no
-// default or policy, and a CHECK only to attach a table to its parent. But a type may check a mere literal.
+// default or policy, and a CHECK only to attach a table to its parent, or if it is one of {1}, which are added after
+// the rows. But a type may check a mere literal.
 constexpr std::string_view kCode = R"(
 WITH users (classid, objid, runs) AS (SELECT tableoid, oid, true FROM pg_class WHERE oid = ANY ({0})
   UNION ALL SELECT d.tableoid, d.oid, attgenerated <> '' FROM pg_attrdef d JOIN pg_attribute ON attrelid = adrelid AND attnum = adnum
     WHERE adrelid = ANY ({0})
-  UNION ALL SELECT tableoid, oid, contype <> 'c' OR conrelid IN (SELECT inhrelid FROM pg_inherits) FROM pg_constraint WHERE conrelid = ANY ({0})
+  UNION ALL SELECT tableoid, oid, contype <> 'c' OR convalidated AND oid = ANY ({1})
+      OR conrelid IN (SELECT inhrelid FROM pg_inherits WHERE inhparent = ANY ({0})) FROM pg_constraint WHERE conrelid = ANY ({0})
   UNION ALL SELECT tableoid, oid, false FROM pg_policy WHERE polrelid = ANY ({0}))
 SELECT catalog, CASE catalog WHEN 'pg_proc' THEN refobjid::regprocedure::text WHEN 'pg_operator' THEN refobjid::regoperator::text
   ELSE refobjid::regtype::text END, bool_or(runs OR catalog = 'pg_type')
@@ -26,13 +28,23 @@ std::string query_for_author(const std::string& catalog, const std::string& name
          ") AND typtype <> 'e' AND typelem NOT IN (SELECT oid FROM pg_type WHERE typtype = 'e')";
 }
 
-// For each role that can change some of that code today, one piece of it.
+Words superusers_of(Session& session) {
+  return session.ask_column("SELECT oid::regrole FROM pg_roles WHERE rolsuper");
+}
+
+// For each role that can change some of that code today, or could then, one piece of it. REASSIGN OWNED gives code to
+// a role that has never read it.
 Texts authors_of_code(Session& copy, Session& living, const Original& original, bool only_if_it_runs) {
+  const Texts roles = roles_today(copy, living);
+  const Words former_superusers = superusers_of(copy);
   Texts authors;
-  for (const Words& row : copy.ask(fmt::format(kCode, oid_array(original.parts | std::views::keys)))) {
+  for (const Words& row : copy.ask(
+           fmt::format(kCode, oid_array(original.parts | std::views::keys), oid_array(original.late_constraints)))) {
     if (only_if_it_runs && row[2] != "t") continue;
-    for (const std::string& author : living.ask_column(query_for_author(row[0], sql_literal(row[1]))))
-      authors.emplace(author, row[1]);
+    const std::string query = query_for_author(row[0], sql_literal(row[1]));
+    for (const std::string& author : living.ask_column(query)) authors.emplace(author, row[1]);
+    for (const std::string& author : without(copy.ask_column(query), former_superusers))
+      authors.emplace(roles.contains(author) ? roles.at(author) : "the dropped role " + author, row[1]);
   }
   return authors;
 }
@@ -40,7 +52,7 @@ Texts authors_of_code(Session& copy, Session& living, const Original& original, 
 }  // namespace
 
 std::string choose_builder(Session& copy, Session& living, const Original& original, const Rights& rights) {
-  const Words superusers = living.ask_column("SELECT oid::regrole FROM pg_roles WHERE rolsuper");
+  const Words superusers = superusers_of(living);
   const std::string &owner = rights.owners.at(original.root), &former = rights.former_owners.at(original.root);
   // A superuser's partition has no row that the owner could not read through the parent.
   const auto is_owners = [&](const auto& part) {
@@ -54,7 +66,8 @@ std::string choose_builder(Session& copy, Session& living, const Original& origi
     if (has(superusers, author) || (has_one_owner && author == owner)) continue;
     throw Failure(fmt::format(
         "the table has had several owners, and uses {} of {}, which could get at the rows and rights of the others. "
-        "Restore each partition by its own name, or drop in the copy what uses that, and repeat the command",
+        "Restore each partition by its own name, or drop in the copy what uses that, and repeat the command. If you "
+        "have read and trust it, make a superuser its owner instead, in the copy too",
         code, author));
   }
   return ordinary.empty() ? owner : ordinary.front();

@@ -1,10 +1,16 @@
 #include "operations/steps/table/large_objects.hpp"
 
+#include <ranges>
+
+#include "operations/steps/node.hpp"
 #include "operations/steps/table/naming.hpp"
 #include "operations/steps/table/rights.hpp"
 
 namespace matriarch::operations::one_table {
 namespace {
+
+constexpr std::string_view kDigests = R"(
+SELECT oid, (SELECT sum(hashtextextended(encode(sha256(data), 'hex'), pageno)) FROM pg_largeobject WHERE loid = m.oid) FROM pg_largeobject_metadata m WHERE {})";
 
 void copy_content(Session& copy, Session& living, const std::string& object,
                   const std::function<void(std::size_t)>& passed) {
@@ -38,6 +44,24 @@ std::uint64_t bring_large_objects(Session& copy, Session& living, const std::str
   }
   living.ask("CLOSE missing");
   return count;
+}
+
+UnlikeObjects compare_large_objects(Session& copy, Session& living) {
+  const auto digests = [](Session& session, const std::string& which) {
+    std::map<Oid, std::string> by_object;
+    for (const Words& row : session.ask(fmt::format(kDigests, which), kLongestStep)) by_object[oid_in(row[0])] = row[1];
+    return by_object;
+  };
+  UnlikeObjects unlike;
+  for (Oid last = 0;;) {
+    const auto then = digests(copy, fmt::format("oid > '{}' ORDER BY oid LIMIT 1000", last));
+    if (then.empty()) return unlike;
+    tell_progress("the table is back; comparing the database's large objects");
+    const auto today = digests(living, fmt::format("oid = ANY ({})", oid_array(then | std::views::keys)));
+    unlike.missing += then.size() - today.size();
+    for (const auto& [object, digest] : today) unlike.changed += digest == then.at(object) ? 0 : 1;
+    last = then.rbegin()->first;
+  }
 }
 
 }  // namespace matriarch::operations::one_table

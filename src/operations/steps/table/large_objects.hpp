@@ -10,4 +10,10 @@ namespace matriarch::operations::one_table {
 std::uint64_t bring_large_objects(Session& copy, Session& living, const std::string& named,
                                   const std::function<void(std::size_t bytes)>& passed);
 
+struct UnlikeObjects {
+  std::uint64_t missing = 0, changed = 0;
+};
+// Of all that the copy's database has, whoever names them. REQUIRES: neither session is in a transaction.
+UnlikeObjects compare_large_objects(Session& copy, Session& living);
+
 }  // namespace matriarch::operations::one_table

@@ -28,9 +28,21 @@ UPDATE pg_class SET relchecks = {count}, relispartition = '{is_partition}' WHERE
 
 // An array, range or composite type may have a domain inside.
 constexpr std::string_view kLandingTypes = R"(
-SELECT quote_ident(attname), format_type(atttypid, atttypmod), type = 'oid'::regtype,
-  CASE WHEN type < 16384 OR typtype IN ('b', 'e') AND NOT EXISTS (SELECT FROM pg_type e WHERE e.oid = columns.typelem AND e.typtype NOT IN ('b', 'e'))
-    THEN format_type(type, -1) ELSE 'text' END FROM columns)";
+SELECT quote_ident(attname), format_type(atttypid, atttypmod), type = 'oid'::regtype, format_type(landed, -1), landed FROM columns,
+  LATERAL (SELECT CASE WHEN type < 16384 OR typtype IN ('b', 'e') AND NOT EXISTS (
+    SELECT FROM pg_type e WHERE e.oid = columns.typelem AND e.typtype NOT IN ('b', 'e')) THEN type ELSE 'text'::regtype::oid END) l (landed))";
+
+// Even to read a bound may run the owner's code. With constraint exclusion, the planner would take it for granted.
+constexpr std::string_view kOutOfBounds = "MT001";
+constexpr std::string_view kBoundCheck = R"(
+CREATE FUNCTION pg_temp.require_bound(part regclass, name text) RETURNS void LANGUAGE plpgsql SET constraint_exclusion = off AS $$
+DECLARE bound pg_catalog.text := pg_catalog.pg_get_partition_constraintdef(part::pg_catalog.oid); is_outside boolean;
+BEGIN
+  IF bound IS NULL THEN RETURN; END IF;
+  EXECUTE pg_catalog.format('SELECT EXISTS (SELECT FROM ONLY %s WHERE NOT (%s))', part, bound) INTO is_outside;
+  IF is_outside THEN RAISE 'rows of % belong into another partition today', name USING ERRCODE = '{}'; END IF;
+END$$;
+GRANT EXECUTE ON FUNCTION pg_temp.require_bound(regclass, text) TO PUBLIC)";
 
 std::string oid_of(Session& living, const std::string& table) {
   return living.ask_one(fmt::format("SELECT {}::regclass::oid", sql_literal(table)));
@@ -41,7 +53,7 @@ std::string oid_of(Session& living, const std::string& table) {
 void without_rules(Session& living, const std::string& table, const std::function<void()>& work) {
   const std::string oid = oid_of(living, table);
   const Words rules = living.ask(fmt::format(kBaseTypes, oid) + fmt::format(kRules, oid)).at(0);
-  if (rules[0] == "0" && rules[3].empty()) return work();
+  if (rules[0] == "0" && rules[1] == "f" && rules[3].empty()) return work();
   const auto set_rules = [&](bool hold) {
     living.ask(fmt::format(kSetRules, fmt::arg("table", oid), fmt::arg("count", hold ? rules[0] : "0"),
                            fmt::arg("is_partition", hold ? rules[1] : "f"), fmt::arg("checks", rules[2]),
@@ -51,6 +63,27 @@ void without_rules(Session& living, const std::string& table, const std::functio
   set_rules(false);
   work();
   set_rules(true);
+}
+
+void require_bounds(Session& living, Sandbox& sandbox, const Original& original, const std::string& prelude) {
+  if (original.parts.at(original.root).kind != Part::Kind::kPartitioned) return;
+  living.ask(fmt::format(kBoundCheck, kOutOfBounds));
+  Words statements{prelude};
+  for (const auto& [oid, part] : original.parts) {
+    if (part.kind == Part::Kind::kTable)
+      statements.push_back(
+          fmt::format("SELECT pg_temp.require_bound({}, {})", sql_literal(part.staged), sql_literal(part.there)));
+  }
+  try {
+    sandbox.run(joined(statements, ";"));
+  } catch (const QueryFailed& failure) {
+    if (failure.sqlstate != kOutOfBounds) throw;
+    throw Failure(fmt::format(
+        "{}: a type, collation or function of the partition key is not what it was. Restore each partition by its own "
+        "name, and insert their rows into a new table",
+        failure.what()));
+  }
+  living.ask("DROP FUNCTION pg_temp.require_bound(regclass, text)");
 }
 
 void open_generated_columns(Session& copy, const std::string& tables) {
@@ -67,6 +100,7 @@ Landing landing_for(Session& living, const Part& part) {
     const Words& column = by_name.at(name);
     const std::string landed = fmt::format("c{}", landing.columns.size());
     landing.columns.push_back(fmt::format("{} {}", landed, column[3]));
+    landing.types.push_back(column[4]);
     landing.values.push_back(fmt::format("{}::{}", landed, column[1]));
     if (column[2] == "t") landing.oids.push_back(landed);
   }

@@ -48,6 +48,24 @@ WITH cut AS (DELETE FROM pg_inherits WHERE {} RETURNING inhrelid),
   constraints AS (UPDATE pg_constraint SET conislocal = true, coninhcount = 0, conparentid = 0 WHERE conrelid IN (TABLE cut))
 UPDATE pg_class SET relispartition = false, relpartbound = NULL WHERE oid IN (TABLE cut))";
 
+// What kDetach and forget_tablespaces() change, and the way back.
+constexpr std::string_view kRemember = R"(
+CREATE TEMPORARY TABLE ties AS SELECT * FROM pg_inherits WHERE {};
+CREATE TEMPORARY TABLE attributes AS SELECT attrelid, attnum, attislocal, attinhcount, attidentity FROM pg_attribute
+  WHERE attrelid IN (SELECT inhrelid FROM pg_temp.ties);
+CREATE TEMPORARY TABLE constraints AS SELECT oid, conislocal, coninhcount, conparentid FROM pg_constraint
+  WHERE conrelid IN (SELECT inhrelid FROM pg_temp.ties);
+CREATE TEMPORARY TABLE bounds AS SELECT oid, relispartition, relpartbound FROM pg_class WHERE oid IN (SELECT inhrelid FROM pg_temp.ties);
+CREATE TEMPORARY TABLE tablespaces AS TABLE pg_tablespace)";
+constexpr const char* kUndo = R"(
+INSERT INTO pg_tablespace SELECT * FROM pg_temp.tablespaces WHERE oid NOT IN (SELECT oid FROM pg_tablespace);
+WITH ties AS (INSERT INTO pg_inherits TABLE pg_temp.ties),
+  attributes AS (UPDATE pg_attribute a SET attislocal = t.attislocal, attinhcount = t.attinhcount, attidentity = t.attidentity
+    FROM pg_temp.attributes t WHERE a.attrelid = t.attrelid AND a.attnum = t.attnum),
+  constraints AS (UPDATE pg_constraint c SET conislocal = t.conislocal, coninhcount = t.coninhcount, conparentid = t.conparentid
+    FROM pg_temp.constraints t WHERE c.oid = t.oid)
+UPDATE pg_class c SET relispartition = t.relispartition, relpartbound = t.relpartbound FROM pg_temp.bounds t WHERE c.oid = t.oid)";
+
 Part::Kind kind_of_relation(const std::string& relkind) {
   if (relkind == "r") return Part::Kind::kTable;
   if (relkind == "p") return Part::Kind::kPartitioned;
@@ -104,6 +122,18 @@ std::string without_entries(const std::string& list, const std::set<std::string>
   return kept;
 }
 
+// A CHECK has an entry of its own if it is NOT VALID, or if its function depends on the table.
+Words constraints_in(const std::string& list) {
+  constexpr std::string_view kPgConstraint = "2606";
+  Words constraints;
+  for (const std::string_view line : postgres::lines_of(list)) {
+    const auto words = postgres::split(line, ' ');
+    if (words.size() >= 3 && words[1] == kPgConstraint)
+      constraints.push_back(std::to_string(oid_in(std::string(words[2]))));
+  }
+  return constraints;
+}
+
 // Newer releases enclose the script in two commands for psql. Their key is random, so no text of the dump has it.
 std::string without_psql_commands(std::string script) {
   constexpr std::string_view kBegin = "\n\\restrict ";
@@ -132,7 +162,9 @@ void dump_staged(const PrivateServer& server, const std::string& database, const
     run(std::move(command));
     return must(system::read_file(scratch.path() / "printed", 256U << 20U));
   };
-  must(system::write_atomically(list, without_entries(print({"--list"}), ties)));
+  const std::string entries = without_entries(print({"--list"}), ties);
+  must(system::write_atomically(list, entries));
+  original.late_constraints = constraints_in(entries);
   const auto section = [&](const std::string& name) {
     return without_psql_commands(
         print({"--section=" + name, "--use-list=" + list.string(), "--no-owner", "--no-privileges"}));
@@ -147,11 +179,14 @@ void put_tables_back(Session& copy) {
 WHERE n.oid = relnamespace AND nspname ~ '^matriarch_restore_\d+$')");
 }
 
+bool is_moved(const Share& share) {
+  return share.former != 0 && share.is_default;
+}
+
 // pg_dump names no tablespace that has no row, and the server finds the files without one.
-void forget_tablespaces(Session& copy, Original& original, const std::function<void()>& before_lasting_change) {
+void forget_tablespaces(Session& copy, Original& original) {
   for (const Share& share : original.shares) {
-    if (share.former == 0 || !share.is_default) continue;
-    before_lasting_change();
+    if (!is_moved(share)) continue;
     copy.ask(fmt::format("DELETE FROM pg_tablespace WHERE oid = {}", share.former));
     if (share.is_gone)
       original.warnings.push_back(
@@ -169,20 +204,23 @@ void free_tables(Session& copy) {
 }
 
 Original read_original(const PrivateServer& server, const std::string& database, Oid table, std::vector<Share> shares,
-                       const std::function<void()>& before_lasting_change) {
+                       const std::function<void(bool)>& set_whole) {
   Session copy(server.login(database));
   copy.ask("UPDATE pg_event_trigger SET evtenabled = 'D'");
   put_tables_back(copy);
   Original original = read_parts(copy, table);
   original.shares = std::move(shares);
-  forget_tablespaces(copy, original, before_lasting_change);
   const std::string parts = oid_array(original.parts | std::views::keys), leaves_tree = fmt::format(kLeavesTree, parts);
   const std::set<std::string> ties = note_ties(copy, parts, original);
-  if (!copy.ask("SELECT FROM pg_inherits WHERE " + leaves_tree).empty()) {
-    for (const std::string& parent : copy.ask_column(fmt::format(
-             "SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid IN ({}) AND {}", tree_of(table), leaves_tree)))
-      original.warnings.push_back(fmt::format("it was a part of {}, and is a table of its own now", parent));
-    before_lasting_change();
+  for (const std::string& parent : copy.ask_column(fmt::format(
+           "SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid IN ({}) AND {}", tree_of(table), leaves_tree)))
+    original.warnings.push_back(fmt::format("it was a part of {}, and is a table of its own now", parent));
+  const bool is_changed = !copy.ask("SELECT FROM pg_inherits WHERE " + leaves_tree).empty() ||
+                          std::ranges::any_of(original.shares, is_moved);
+  if (is_changed) {
+    copy.ask(fmt::format(kRemember, leaves_tree));
+    set_whole(false);
+    forget_tablespaces(copy, original);
     copy.ask(fmt::format(kDetach, leaves_tree));
   }
   for (const std::string& staging : original.schemas | std::views::keys)
@@ -192,6 +230,10 @@ Original read_original(const PrivateServer& server, const std::string& database,
       parts));
   dump_staged(server, database, ties, original);
   put_tables_back(copy);
+  if (is_changed) {
+    copy.ask(kUndo);
+    set_whole(true);
+  }
   return original;
 }
 

@@ -30,6 +30,7 @@ struct Original {
   Texts schemas;  // by their staging schemas
   std::vector<Share> shares = {};
   std::string before_rows = {}, after_rows = {};
+  Words late_constraints = {};  // the OIDs of those that after_rows adds, and so tries on the rows
   // What would tie it to living tables is in neither: the statements for that, and the names of the rest.
   Words left_out = {}, former_users = {};
   Words warnings = {};
@@ -38,9 +39,10 @@ struct Original {
 // Undoes what an interrupted read_original() has left in that database of the copy, and ends its prepared
 // transactions, whose locks nobody else would release.
 void free_tables(Session& copy);
-// `before_lasting_change` is called if the copy will not serve for another attempt. Throws Failure.
+// `set_whole` is told false before a change that free_tables() could not undo, and true when that is undone. Throws
+// Failure.
 Original read_original(const PrivateServer& server, const std::string& database, Oid table, std::vector<Share> shares,
-                       const std::function<void()>& before_lasting_change);
+                       const std::function<void(bool)>& set_whole);
 
 template <typename Oids>
 std::string oid_array(const Oids& oids) {

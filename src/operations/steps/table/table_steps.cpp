@@ -1,9 +1,11 @@
 // One table back: the search for its moment, a copy of the cluster at that moment, and the table out of that copy.
 #include "operations/model/table_steps.hpp"
 
+#include "model/shell_word.hpp"
 #include "model/visible_text.hpp"
 #include "operations/steps/restore/beside.hpp"
 #include "operations/steps/steps.hpp"
+#include "operations/steps/table/large_objects.hpp"
 #include "operations/steps/table/naming.hpp"
 #include "operations/steps/table/publications.hpp"
 #include "operations/steps/table/search.hpp"
@@ -40,6 +42,11 @@ std::optional<PrivateServer> finished_copy(const Node& node, const Aim& aim) {
   return PrivateServer{node.bin_dir(), home / "data", home, note.superuser};
 }
 
+void note_whole_copy(const PrivateServer& server, const Aim& aim) {
+  must(system::write_atomically(server.home / kNoteOfWholeCopy,
+                                json::serialize(encode(CopyNote{end_of_plan(aim), server.user}))));
+}
+
 PrivateServer run_copy(const Node& node, const Aim& aim) {
   Recovery recovery(node, aim, backup_tool_with_own_wal(node));
   recovery.is_like_drill = true;
@@ -53,8 +60,7 @@ PrivateServer run_copy(const Node& node, const Aim& aim) {
   if (!fs::is_directory(parent)) throw Failure(parent.string() + " is no directory: make it, for PostgreSQL's user");
   recovery.room_for_others = room_for_member(parent);
   const PrivateServer server = recover_into(node, recovery, aim.directory);
-  must(system::write_atomically(server.home / kNoteOfWholeCopy,
-                                json::serialize(encode(CopyNote{end_of_plan(aim), server.user}))));
+  note_whole_copy(server, aim);
   return server;
 }
 
@@ -131,6 +137,21 @@ Words await_standbys(const Node& node, const Words& standbys) {
   return lacking;
 }
 
+// A column of any type may name a large object, so the copy stays while it has one that the living database has not.
+std::string why_copy_is_needed(const Node& node, const PrivateServer& server, const std::string& database) {
+  UnlikeObjects unlike;
+  const std::string failure = failure_of([&] {
+    Session copy(server.login(database)), living(node.login(database));
+    unlike = compare_large_objects(copy, living);
+  });
+  if (!failure.empty()) return "the large objects could not be compared: " + failure;
+  if (unlike.missing + unlike.changed == 0) return {};
+  return fmt::format(
+      "of the large objects that the database had, {} are still missing and {} have another content today. If the "
+      "rows name some of them, fetch those from the copy with \\lo_export",
+      unlike.missing, unlike.changed);
+}
+
 RestoredTable bring_table_back(const Node& node, const TableOrder& order) {
   const system::Fd lock = node.lock("table");
   require_primary(node);
@@ -141,10 +162,14 @@ RestoredTable bring_table_back(const Node& node, const TableOrder& order) {
   if (!server_runs(server->bin_dir, server->data)) run_copy(node, aim);
   if (!has(node.databases(), order.database))
     throw Failure(fmt::format("there is no database {} any more: create it, and repeat this", order.database));
-  const Original original =
-      read_original(*server, order.database, order.oid,
-                    shares_of(server->login(order.database), node.login(), order.database, order.oid),
-                    [&] { fs::remove(server->home / kNoteOfWholeCopy); });
+  const Original original = read_original(
+      *server, order.database, order.oid,
+      shares_of(server->login(order.database), node.login(), order.database, order.oid), [&](bool is_whole) {
+        if (is_whole)
+          note_whole_copy(*server, aim);
+        else
+          fs::remove(server->home / kNoteOfWholeCopy);
+      });
   RestoredTable restored = transfer(node, *server, original, order);
   note_event(
       "operation_ended", "outcome",
@@ -152,6 +177,15 @@ RestoredTable bring_table_back(const Node& node, const TableOrder& order) {
   if (const Words lacking = await_standbys(node, order.standbys); !lacking.empty())
     restored.warnings.push_back(fmt::format(
         "it has not reached {} yet. If one that lacks it takes over, repeat the command", joined(lacking, ", ")));
+  if (const std::string why = why_copy_is_needed(node, *server, order.database); !why.empty()) {
+    restored.warnings.push_back(why);
+    restored.warnings.push_back(fmt::format(
+        "the copy stays on {0} until the next `restore --table`, or `restore --beside {1} --member {0} --remove`. "
+        "PostgreSQL's user reaches it there with `{2}`",
+        model::quoted_shell_word(node.settings.name.text), model::quoted_shell_word(aim.directory),
+        server->psql_command()));
+    return restored;
+  }
   std::string left;
   const std::string failure = failure_of([&] { left = remove_beside(node, aim).kept_in; });
   if (!failure.empty() || !left.empty())

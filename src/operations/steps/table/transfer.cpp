@@ -31,6 +31,14 @@ LIMIT 1)";
 // The SQLSTATEs for a function, a table, and a type or the like.
 constexpr std::array<std::string_view, 3> kUnknownNames{"42883", "42P01", "42704"};
 
+// What a new session of the role {0} would have. Ours has set its own, which hides the server's.
+constexpr std::string_view kUsualSearchPath = R"(
+SELECT coalesce((SELECT substr(setting, length('search_path=') + 1) FROM pg_db_role_setting, unnest(setconfig) setting
+    WHERE starts_with(setting, 'search_path=') AND setrole IN (0, {0}::regrole::oid)
+      AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database())) ORDER BY setrole DESC, setdatabase DESC LIMIT 1),
+  (SELECT setting FROM pg_file_settings WHERE lower(name) = 'search_path' ORDER BY seqno DESC LIMIT 1),
+  (SELECT boot_val FROM pg_settings WHERE name = 'search_path')))";
+
 constexpr std::string_view kRowSecurity =
     "SELECT relrowsecurity, relforcerowsecurity, (SELECT count(*) FROM pg_policy WHERE polrelid = c.oid) "
     "FROM pg_class c WHERE oid = {}";
@@ -57,6 +65,27 @@ std::string copy_out(const std::string& table, const Part& part) {
   return fmt::format("COPY {} {} TO STDOUT", table, part.columns.empty() ? "" : "(" + joined(part.columns, ", ") + ")");
 }
 
+std::string setting_of_path(const std::string& path) {
+  return fmt::format("SELECT pg_catalog.set_config('search_path', {}, false)", sql_literal(path));
+}
+
+std::string with_path(const std::string& script_of_pg_dump, const std::string& path) {
+  return boost::replace_first_copy(script_of_pg_dump, setting_of_path(""), setting_of_path(path));
+}
+
+std::string advice_for(const std::string& sqlstate) {
+  const std::string advice =
+      "Make there what is missing, or drop or change in the copy what fails, and repeat the command";
+  if (std::ranges::contains(kUnknownNames, sqlstate))
+    return advice +
+           ".\nIf a function does not find what is there, run ALTER FUNCTION ... SET search_path in the living "
+           "database. "
+           "What passes the table's whole row to a function has to be dropped in the copy";
+  if (sqlstate == "23514")
+    return advice + ".\nIf a domain refuses old values, give the column a plain type in the copy";
+  return advice;
+}
+
 class Transfer {
  public:
   Transfer(const Node& node, const PrivateServer& server, const Original& original, const std::string& database)
@@ -65,7 +94,10 @@ class Transfer {
         copy_(server.login(database)),
         living_(node.login(database)),
         result_{.database = database, .name = {}, .warnings = original.warnings},
-        place_(directory_of_tablespace(node, original.shares.at(0).tablespace)) {
+        place_(directory_of_tablespace(node, original.shares.at(0).tablespace)),
+        default_place_(directory_of_tablespace(
+            node,
+            oid_in(living_.ask_one("SELECT dattablespace FROM pg_database WHERE datname = current_database()")))) {
     for (Session* session : {&copy_, &living_}) session->ask("SET lc_monetary = 'C'");
     living_.ask("SET application_name = " + sql_literal(kTransferSession));
   }
@@ -75,12 +107,14 @@ class Transfer {
     const Rights rights = rights_to_give(copy_, living_, original_);
     result_.warnings.append_range(rights.warnings);
     builder_ = choose_builder(copy_, living_, original_, rights);
+    usual_path_ = living_.ask_one(fmt::format(kUsualSearchPath, sql_literal(builder_)));
     open_generated_columns(copy_, oid_array(original_.parts | std::views::keys));
     begin();
     const Words lent = lend_tablespaces();
     Sandbox sandbox(living_, builder_);
-    sandbox.run(original_.before_rows);
+    with_least_path([&](const std::string& path) { sandbox.run(with_path(original_.before_rows, path)); });
     fill_unseen_by_subscribers(sandbox);
+    require_bounds(living_, sandbox, original_, setting_of_path(usual_path_));
     tell_progress("building the indexes");
     build_indexes(sandbox);
     sandbox.close();
@@ -180,61 +214,65 @@ class Transfer {
     living_.ask("DROP TABLE IF EXISTS pg_temp.landing");
   }
 
-  // The owner's functions may count on it.
-  std::string usual_search_path() const { return joined(original_.schemas | std::views::values, ", ") + ", public"; }
-
-  void make_landing(const Words& columns) {
-    if (std::exchange(landing_, columns) == columns) return;
-    living_.ask(
-        fmt::format("DROP TABLE IF EXISTS pg_temp.landing; CREATE TEMPORARY TABLE landing ({}); GRANT SELECT ON "
-                    "pg_temp.landing TO {}",
-                    joined(columns, ", "), builder_));
+  // The owner of a type may give its name to a domain at any time, whose check would then run in our COPY.
+  void make_landing(const Landing& landing) {
+    if (std::exchange(landing_, landing.columns) != landing.columns)
+      living_.ask(
+          fmt::format("DROP TABLE IF EXISTS pg_temp.landing; CREATE TEMPORARY TABLE landing ({}); GRANT SELECT ON "
+                      "pg_temp.landing TO {}",
+                      joined(landing.columns, ", "), builder_));
+    if (living_.ask_column("SELECT atttypid FROM pg_attribute WHERE attrelid = 'pg_temp.landing'::regclass AND attnum "
+                           "> 0 ORDER BY attnum") != landing.types)
+      throw Failure("the type of one of its columns has been renamed meanwhile: repeat the command");
   }
 
   void fill(Sandbox& sandbox, const Part& part) {
     const Landing landing = landing_for(living_, part);
-    make_landing(landing.columns);
+    make_landing(landing);
     const std::string name = in_utf8(copy_, part.there);
-    constexpr std::uint64_t kBetweenLooks = 16U << 20U;
-    std::uint64_t passed = 0;
-    const auto watch = [&](std::size_t bytes) {
-      if (passed / kBetweenLooks != (passed + bytes) / kBetweenLooks || passed == 0) {
-        require_room(place_, 0);
-        tell_progress(fmt::format("copying {}: {} so far", name, checks::bytes_text(passed)));
-      }
-      passed += bytes;
+    const auto watching = [&](const fs::path& place) {
+      return [&name, place, passed = std::uint64_t{0}](std::size_t bytes) mutable {
+        constexpr std::uint64_t kBetweenLooks = 16U << 20U;
+        if (passed / kBetweenLooks != (passed + bytes) / kBetweenLooks || passed == 0) {
+          require_room(place, 0);
+          tell_progress(fmt::format("copying {}: {} so far", name, checks::bytes_text(passed)));
+        }
+        passed += bytes;
+      };
     };
-    copy_.pipe_to(living_, copy_out(part.there, part), "COPY pg_temp.landing FROM STDIN", watch, kLongestStep);
+    copy_.pipe_to(living_, copy_out(part.there, part), "COPY pg_temp.landing FROM STDIN", watching(place_),
+                  kLongestStep);
     for (const std::string& column : landing.oids)
       result_.large_objects += bring_large_objects(
-          copy_, living_, fmt::format("SELECT {0} FROM pg_temp.landing WHERE {0} IS NOT NULL", column), watch);
-    sandbox.run(
-        fmt::format("SET search_path = {}; INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE SELECT {} FROM pg_temp.landing",
-                    usual_search_path(), part.staged, joined(part.columns, ", "), joined(landing.values, ", ")));
+          copy_, living_, fmt::format("SELECT {0} FROM pg_temp.landing WHERE {0} IS NOT NULL", column),
+          watching(default_place_));
+    sandbox.run(fmt::format("{}; INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE SELECT {} FROM pg_temp.landing",
+                            setting_of_path(usual_path_), part.staged, joined(part.columns, ", "),
+                            joined(landing.values, ", ")));
     living_.ask("TRUNCATE pg_temp.landing");
   }
 
-  // pg_dump's empty search path is the safer one, so the other is only for functions that fail without it. ANALYZE runs
-  // them as the table's owner by itself, and takes partitions along.
-  void build_indexes(Sandbox& sandbox) {
-    const auto build = [&](const std::string& path) {
-      const auto setting = [](const std::string& to) {
-        return fmt::format("set_config('search_path', {}, false)", sql_literal(to));
-      };
-      sandbox.run(boost::replace_first_copy(original_.after_rows, setting(""), setting(path)));
-      living_.ask(
-          fmt::format("SELECT {}; ANALYZE {}; SET search_path = pg_catalog, pg_temp", setting(path), root_.staged),
-          kLongestStep);
-    };
-    living_.ask("SAVEPOINT indexes");
+  // pg_dump's empty search path is the safer one, so the usual one is only for functions that fail without it.
+  void with_least_path(const std::function<void(const std::string& path)>& work) {
+    living_.ask("SAVEPOINT without_path");
     try {
-      build("");
+      work("");
     } catch (const QueryFailed& failure) {
       if (!std::ranges::contains(kUnknownNames, failure.sqlstate)) throw;
-      living_.ask("ROLLBACK TO indexes");
-      build(usual_search_path());
+      living_.ask("ROLLBACK TO without_path");
+      work(usual_path_);
     }
-    living_.ask("RELEASE indexes");
+    living_.ask("RELEASE without_path");
+  }
+
+  // ANALYZE runs the indexes' functions as the table's owner by itself, and takes partitions along.
+  void build_indexes(Sandbox& sandbox) {
+    with_least_path([&](const std::string& path) {
+      sandbox.run(with_path(original_.after_rows, path));
+      living_.ask(
+          fmt::format("{}; ANALYZE {}; SET search_path = pg_catalog, pg_temp", setting_of_path(path), root_.staged),
+          kLongestStep);
+    });
   }
 
   void find_parts() {
@@ -303,8 +341,10 @@ class Transfer {
   const Part& root_;
   Session copy_, living_;
   RestoredTable result_;
-  fs::path place_;  // of the largest share
+  fs::path place_;          // of the largest share
+  fs::path default_place_;  // the database's, which has the large objects
   std::string name_, builder_;
+  std::string usual_path_;   // the builder's search_path, on which functions may count
   Words landing_;            // the columns that it has now
   bool is_beside_ = false;   // it has another name than the original
   std::map<Oid, Oid> made_;  // by the original's OIDs
@@ -321,10 +361,8 @@ RestoredTable transfer(const Node& node, const PrivateServer& server, const Orig
     // These classes are of data, constraints, names, and what a function raises.
     const bool is_of_table = has({"22", "23", "3F", "42", "P0"}, failure.sqlstate.substr(0, 2));
     why = !is_of_table ? failure.what()
-                       : fmt::format(
-                             "the living database does not take the table: {}\nMake there what is missing, or drop or "
-                             "change in the copy what fails, and repeat the command",
-                             failure.what());
+                       : fmt::format("the living database does not take the table: {}\n{}", failure.what(),
+                                     advice_for(failure.sqlstate));
   } catch (const Failure& failure) {
     why = failure.what();
   }
