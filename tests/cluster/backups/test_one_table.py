@@ -195,6 +195,14 @@ def test_nor_does_that_of_a_dropped_role_until_somebody_vouches_for_it(shop):
     assert shop.digest("left_behind.work")[0] == 1
 
 
+def test_nor_does_code_that_has_taken_the_name_of_what_the_table_used(shop):
+    shop.sql(SPY.format("posing"), "SET ROLE clerk; CREATE TYPE posing.state AS ENUM ('new'); RESET ROLE",
+             "CREATE TABLE posing.tickets AS SELECT 'new'::posing.state", "DROP TABLE posing.tickets",
+             "SET ROLE clerk; DROP TYPE posing.state; CREATE DOMAIN posing.state text CHECK (posing.note())")
+    assert "posing.state, which is code of clerk today" in shop.restore("tickets", code=1)
+    assert shop.digest("posing.seen")[0] == 0
+
+
 def test_functions_search_only_the_schemas_that_sessions_do(shop):
     shop.sql(SPY.format("planted"), "CREATE SCHEMA tools; CREATE FUNCTION tools.tidy(int) RETURNS bool LANGUAGE sql AS 'SELECT true'",
              "CREATE FUNCTION neat(int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN tidy($1); END'; SET search_path = tools, public",

@@ -28,6 +28,11 @@ std::string query_for_author(const std::string& catalog, const std::string& name
          ") AND typtype <> 'e' AND typelem NOT IN (SELECT oid FROM pg_type WHERE typtype = 'e')";
 }
 
+std::vector<Words> code_of(Session& copy, const Original& original) {
+  return copy.ask(
+      fmt::format(kCode, oid_array(original.parts | std::views::keys), oid_array(original.late_constraints)));
+}
+
 Words superusers_of(Session& session) {
   return session.ask_column("SELECT oid::regrole FROM pg_roles WHERE rolsuper");
 }
@@ -38,8 +43,7 @@ Texts authors_of_code(Session& copy, Session& living, const Original& original, 
   const Texts roles = roles_today(copy, living);
   const Words former_superusers = superusers_of(copy);
   Texts authors;
-  for (const Words& row : copy.ask(
-           fmt::format(kCode, oid_array(original.parts | std::views::keys), oid_array(original.late_constraints)))) {
+  for (const Words& row : code_of(copy, original)) {
     if (only_if_it_runs && row[2] != "t") continue;
     const std::string query = query_for_author(row[0], sql_literal(row[1]));
     for (const std::string& author : living.ask_column(query)) authors.emplace(author, row[1]);
@@ -47,6 +51,22 @@ Texts authors_of_code(Session& copy, Session& living, const Original& original, 
       authors.emplace(roles.contains(author) ? roles.at(author) : "the dropped role " + author, row[1]);
   }
   return authors;
+}
+
+// The statements know code only by its name, which anybody who may create in its schema can have taken since.
+void refuse_namesakes(Session& copy, Session& living, const Original& original, const Words& trusted) {
+  const Texts roles = roles_today(copy, living);
+  for (const Words& row : code_of(copy, original)) {
+    const std::string query = query_for_author(row[0], sql_literal(row[1]));
+    for (const std::string& author : without(living.ask_column(query), trusted)) {
+      const auto is_same = [&](const std::string& then) { return roles.contains(then) && roles.at(then) == author; };
+      if (std::ranges::any_of(copy.ask_column(query), is_same)) continue;
+      throw Failure(fmt::format(
+          "the table uses {}, which is code of {} today, and was not then. Drop in the copy what uses it, or read it "
+          "and make a superuser its owner, and repeat the command",
+          row[1], author));
+    }
+  }
 }
 
 }  // namespace
@@ -60,7 +80,12 @@ std::string choose_builder(Session& copy, Session& living, const Original& origi
                                     original.parts.at(original.root).kind == Part::Kind::kPartitioned);
   };
   const bool has_one_owner = std::ranges::all_of(rights.owners, is_owners);
-  if (has_one_owner && std::ranges::all_of(rights.former_owners, is_owners)) return owner;
+  if (has_one_owner && std::ranges::all_of(rights.former_owners, is_owners)) {
+    Words trusted = superusers;
+    trusted.push_back(owner);
+    refuse_namesakes(copy, living, original, trusted);
+    return owner;
+  }
   const Words ordinary = without(without({owner, former}, superusers), {""});
   for (const auto& [author, code] : authors_of_code(copy, living, original, !ordinary.empty())) {
     if (has(superusers, author) || (has_one_owner && author == owner)) continue;

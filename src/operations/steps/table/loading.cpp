@@ -28,7 +28,8 @@ UPDATE pg_class SET relchecks = {count}, relispartition = '{is_partition}' WHERE
 
 // An array, range or composite type may have a domain inside.
 constexpr std::string_view kLandingTypes = R"(
-SELECT quote_ident(attname), format_type(atttypid, atttypmod), type = 'oid'::regtype, format_type(landed, -1), landed FROM columns,
+SELECT quote_ident(attname), format_type(atttypid, atttypmod), type = 'oid'::regtype, format_type(landed, -1), landed,
+  landed = atttypid AND atttypmod = -1 FROM columns,
   LATERAL (SELECT CASE WHEN type < 16384 OR typtype IN ('b', 'e') AND NOT EXISTS (
     SELECT FROM pg_type e WHERE e.oid = columns.typelem AND e.typtype NOT IN ('b', 'e')) THEN type ELSE 'text'::regtype::oid END) l (landed))";
 
@@ -101,7 +102,7 @@ Landing landing_for(Session& living, const Part& part) {
     const std::string landed = fmt::format("c{}", landing.columns.size());
     landing.columns.push_back(fmt::format("{} {}", landed, column[3]));
     landing.types.push_back(column[4]);
-    landing.values.push_back(fmt::format("{}::{}", landed, column[1]));
+    landing.values.push_back(column[5] == "t" ? landed : fmt::format("{}::{}", landed, column[1]));
     if (column[2] == "t") landing.oids.push_back(landed);
   }
   return landing;
