@@ -74,8 +74,7 @@ std::string with_path(const std::string& script_of_pg_dump, const std::string& p
 }
 
 std::string advice_for(const std::string& sqlstate) {
-  const std::string advice =
-      "Make there what is missing, or drop or change in the copy what fails, and repeat the command";
+  std::string advice = "Make there what is missing, or drop or change in the copy what fails, and repeat the command";
   if (std::ranges::contains(kUnknownNames, sqlstate))
     return advice +
            ".\nIf a function does not find what is there, run ALTER FUNCTION ... SET search_path in the living "
