@@ -23,7 +23,7 @@ const std::vector<Way> kWays{
      "guardian/.*|system/.*|"
      // These start what goes on running: a postmaster, the copier of its log, pgBackRest's server.
      "postgres/process/(direct_launcher|server_log|server_process)|"
-     "operations/steps/(server/private_server|backup/pgbackrest)"},
+     "operations/steps/(server/private_server|backup/pgbackrest_lending)"},
     {"QuotingForAShell", R"("\(?'\\\\?'')", R"(replace_all(word, "'", "'\\''");)", ".*", "model/shell_word"},
     {"Waiting", R"((this_thread::|(context|client)_?\.)sleep_for\(|\b(usleep|nanosleep)\()", "context.sleep_for(1s);",
      ".*",
