@@ -116,12 +116,14 @@ void await_leader(Client& client) {
 }
 
 // The store gives votes to a second and a third member together, a moment after the third has caught up. Until then
-// the loss of one host stops the cluster. If that takes longer, `status` tells why.
-void await_votes(Client& client) {
+// the loss of one host stops the cluster.
+void await_votes(Client& client, const NewNode& node) {
   for (auto wait = client.waiting(10s, 50ms); wait.again();) {
     const auto members = client.store_members();
     if (!members || (members->answered && (members->all.size() < 3 || members->voters >= 3))) return;
   }
+  client.warn("the store does not show three votes yet, so the loss of one host may stop the cluster. See: {} status",
+              node.invocation());
 }
 
 // A witness has no API to follow: its service is ready when the store has begun.
@@ -131,7 +133,7 @@ void begin(NewNode& node, Client& client, bool is_witness, bool is_second_site) 
   if (!is_witness) {
     node.follow(streams_or_leads);
     node.tell_derived_parameters();
-    await_votes(client);
+    await_votes(client, node);
   }
   if (is_second_site) {
     client.tell("{} leads the second site, and follows the first. See: {} status", node.place().name,
