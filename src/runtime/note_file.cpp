@@ -19,13 +19,14 @@ std::optional<boost::json::value> NoteFile::read() {
 }
 
 void NoteFile::keep(const boost::json::value& note) {
-  if (note == kept_) return;
+  if (!is_unwritten_.exchange(false) && note == kept_) return;
   kept_ = note;
   std::string text = boost::json::serialize(note);
   auto write = [this, text = std::move(text), earlier = std::exchange(written_, {})]() mutable {
     if (earlier.valid()) earlier.get();
     const auto written = system::write_atomically(path_, text);
-    if (!written)
+    is_unwritten_ = !written;
+    if (!std::exchange(has_warned_, !written) && !written)
       journal_.log(ports::Level::kWarning,
                    "a note for the next agent could not be written: " + written.error().message());
   };

@@ -1,6 +1,7 @@
 // What one agent leaves for the next, in a file of the run directory. It need not outlive a reboot.
 #pragma once
 
+#include <atomic>
 #include <boost/json.hpp>
 #include <future>
 #include <optional>
@@ -17,13 +18,15 @@ class NoteFile {
 
   // What the last agent left: null if it had taken its note back, nothing if it left no word.
   std::optional<boost::json::value> read();
-  // Returns at once: the run directory may be on a disk that hangs.
+  // Returns at once: the run directory may be on a disk that hangs. After a failed write, the next call tries again.
   void keep(const boost::json::value& note);
 
  private:
   std::string path_;
   ports::Journal& journal_;
   boost::json::value kept_;
+  std::atomic<bool> is_unwritten_ = false;
+  bool has_warned_ = false;  // of the writes, which take turns
   std::future<void> written_;
 };
 
