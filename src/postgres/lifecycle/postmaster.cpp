@@ -45,13 +45,15 @@ std::int64_t wall_start(const system::ProcessStat& stat) {
 
 bool is_our_postmaster(const PostmasterFile& file, const system::ProcessStat& stat, const std::string& data_directory, const std::string& program) {
   if (stat.has_ended() || file.pid == ::getpid() || file.pid == ::getppid()) return false;
-  if (file.start_time != 0 && std::abs(wall_start(stat) - file.start_time) < 3) return true;
+  const bool began_then = file.start_time != 0 && std::abs(wall_start(stat) - file.start_time) < 3;
   const auto executable = system::process_executable(file.pid);
-  if (!executable) return false;
+  if (!executable) return began_then;
   const std::string name = base_name(*executable);
-  if (name != base_name(program) && name != "postgres" && name != "postmaster") return false;
   const auto directory = system::process_directory(file.pid);
-  return !directory || *directory == data_directory;
+  const bool is_postgres = name == base_name(program) || name == "postgres" || name == "postmaster";
+  const bool works_there = !directory || *directory == data_directory;
+  // A container that restarts at once gives the same numbers at nearly the same times, so the time alone proves nothing.
+  return began_then ? is_postgres || works_there : is_postgres && works_there;
 }
 
 // ---- its end -------------------------------------------------------------------------------------------------------

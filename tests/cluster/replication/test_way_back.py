@@ -53,6 +53,19 @@ def test_damaged_lock_files_are_removed(build):
         herd.wait_healthy()
 
 
+def test_a_stranger_with_the_postmasters_number_and_time_is_not_taken_for_it(build):
+    with pair(build) as herd:
+        herd.start(90)
+        [node] = herd.replicas()
+        node.kill_everything()
+        with subprocess.Popen([*node.prefix, "cat"], stdin=subprocess.PIPE, cwd="/") as stranger:
+            _, directory, _, *rest = (node.data / "postmaster.pid").read_text().split("\n")
+            leave(node, node.data / "postmaster.pid", "\n".join([str(stranger.pid), directory, str(int(time.time())), *rest]))
+            node.start()
+            herd.wait_healthy()
+            assert stranger.poll() is None
+
+
 def test_a_lock_file_that_may_be_in_use_stays(build):
     with pair(build) as herd:
         herd.start(90)
