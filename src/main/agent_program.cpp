@@ -231,7 +231,8 @@ class AgentProgram {
                       .read_peers = std::bind_front(&peers::HttpPeers::read_all, api_peers_.get()),
                       .run_command = own_commands(configuration_.source()),
                       .logs = [this](net::HttpRequest request) { return log_reader_.answer(std::move(request)); },
-                      .log_lines_dropped = [this] { return log_reader_.lines_dropped(); }};
+                      .log_lines_dropped = [this] { return log_reader_.lines_dropped(); },
+                      .may_be_replaced = [this] { return begins_in_doubt_.load(); }};
     api_ = std::make_unique<rest::Api>(api_loop_.executor(), std::move(world), settings_);
     rest::Handover handover{.inherited = system::inherit_listeners(), .keep = std::bind_front(&runtime::KeptListeners::keep, &kept_listeners_)};
     auto opened = api_->start(run_directory_ + "/api.sock", std::move(handover));
@@ -392,6 +393,20 @@ class AgentProgram {
   }
   std::string end_of_server_log() const { return run_directory_ + "/postgres.log"; }
 
+  static boost::json::value note_of_doubt(const model::LeaseState& lease) { return std::chrono::floor<model::Milliseconds>(lease.valid_until.time_since_epoch()).count(); }
+
+  // An agent decides nothing before it has read the store, and cannot know whether a standby has taken over meanwhile.
+  asio::awaitable<void> doubt_without_store() {
+    constexpr model::Milliseconds kLongestStartOfStore{5'000};
+    if (!co_await main_clock_.sleep_until(main_clock_.now() + kLongestStartOfStore)) co_return;
+    const model::LeaseState lease = board_.lease();
+    if (board_.latest() || store_->records().view() || !lease.holds(main_clock_.now()) || !settings_->dynamic.takeover || settings_->dynamic.pause) co_return;
+    journal_.log(Level::kWarning, "the store has not answered since this agent began: another member may have taken over, so health checks fail here");
+    begins_in_doubt_ = true;
+    guardian_->publish_doubt(true);
+    doubt_file_.keep(note_of_doubt(lease));
+  }
+
   int run_loops() {
     auto warn = [this](std::string text) { journal_.log(Level::kWarning, std::move(text)); };
     peers_ = std::make_unique<peers::HttpPeers>(main_.get_executor(), settings_, warn, process_);
@@ -409,7 +424,8 @@ class AgentProgram {
     agent_->set_has_asked_other_site(false);
     steps_->begin_liaison([this] { agent_->set_has_asked_other_site(true); });
     second_store_.emplace(configuration_, store_place("next store: "), world, *agent_, *postmaster_, journal_);
-    (void)doubt_file_.read();  // so that the last agent's is taken back
+    begins_in_doubt_ = doubt_file_.read().value_or(nullptr).is_number();
+    asio::co_spawn(main_, doubt_without_store(), asio::detached);
     if (auto left = restart_file_.read()) agent_->inherit_restart(std::move(*left));
     if (const auto left = sync_file_.read()) agent_->inherit_sync(*left);
     board_.on_publish([this] {
@@ -418,8 +434,7 @@ class AgentProgram {
       const auto& restart = snapshot->decision.memory.scheduled_restart;
       restart_file_.keep(restart ? boost::json::value(model::to_json(*restart)) : nullptr);
       sync_file_.keep(agent::LastSync::note_of(snapshot->seen));
-      const auto lease_end = std::chrono::floor<model::Milliseconds>(snapshot->seen.lease.valid_until.time_since_epoch());
-      doubt_file_.keep(snapshot->decision.memory.primary.may_be_replaced ? boost::json::value(lease_end.count()) : nullptr);
+      doubt_file_.keep(snapshot->decision.memory.primary.may_be_replaced ? note_of_doubt(snapshot->seen.lease) : nullptr);
       if (is_to_begin_anew_) asio::post(main_, [this] { begin_anew_if_idle(); });
     });
     asio::co_spawn(keeping_.executor(), keeper_->run(), [this](std::exception_ptr thrown) {
@@ -549,6 +564,7 @@ class AgentProgram {
   settings::CacheWriter cache_{settings_->postgresql.data_dir, [this](const auto& complaint) { journal_.log(Level::kWarning, settings::to_text(complaint)); }};
   runtime::NoteFile restart_file_{run_directory_ + "/scheduled_restart.json", journal_}, sync_file_{run_directory_ + "/last_sync.json", journal_};
   runtime::NoteFile doubt_file_{run_directory_ + "/doubt.json", journal_};  // for preload/doubt.c
+  std::atomic<bool> begins_in_doubt_ = false;                                // counts until the first decision
   runtime::Board board_;
   asio::io_context main_{1};
   Loop keeping_, api_loop_;

@@ -59,6 +59,7 @@ struct World {
   RunCommand run_command = {};  // for the dashboard
   std::function<boost::asio::awaitable<Answer>(net::HttpRequest)> logs = {};  // a page of PostgreSQL's log
   std::function<std::optional<std::uint64_t>()> log_lines_dropped = {};       // asked for /metrics
+  std::function<bool()> may_be_replaced = {};                                 // before the agent's first decision; any thread
 };
 
 class Api {

@@ -27,14 +27,15 @@ std::shared_ptr<const model::PostgresNode> without_answer(const model::PostgresN
 }  // namespace
 
 Readings::Readings(asio::any_io_executor executor, const ports::Board& board, const ports::Journal& journal, Clocks clocks, FreshStatus fresh_status,
-                   std::shared_ptr<const model::Settings> settings)
+                   std::shared_ptr<const model::Settings> settings, std::function<bool()> may_be_replaced)
     : executor_(executor), board_(board), journal_(journal), clocks_(std::move(clocks)), fresh_status_(std::move(fresh_status)),
-      settings_(std::move(settings)), answered_(executor) {}
+      settings_(std::move(settings)), may_be_replaced_(std::move(may_be_replaced)), answered_(executor) {}
 
 Reading Readings::now() const {
   Reading reading{.snapshot = board_.latest(), .lease = board_.lease()};
   reading.settings = reading.snapshot && reading.snapshot->seen.settings ? reading.snapshot->seen.settings : settings_;
   reading.postgres = node_of(reading.snapshot);
+  if (!reading.snapshot && may_be_replaced_ && may_be_replaced_()) reading.lease = {};
   // Last: what was read above must not be younger than the moment it is judged at.
   reading.now = clocks_.now();
   reading.wall_now = clocks_.wall_now();

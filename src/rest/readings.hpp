@@ -23,7 +23,7 @@ struct Clocks {
 class Readings {
  public:
   Readings(boost::asio::any_io_executor executor, const ports::Board& board, const ports::Journal& journal, Clocks clocks, FreshStatus fresh_status,
-           std::shared_ptr<const model::Settings> settings);
+           std::shared_ptr<const model::Settings> settings, std::function<bool()> may_be_replaced = {});
 
   Reading now() const;
   // Then a question to the agent's thread may never be answered.
@@ -48,6 +48,7 @@ class Readings {
   Clocks clocks_;
   FreshStatus fresh_status_;
   std::shared_ptr<const model::Settings> settings_;
+  std::function<bool()> may_be_replaced_;
   std::optional<model::PostgresNode> live_;
   model::Instant asked_at_{}, answered_for_{};  // start of the query under way or last; of the one that live_ is from
   model::Instant live_observed_at_{};           // a snapshot with this stamp may hold only a part of live_

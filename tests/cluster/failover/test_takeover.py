@@ -100,6 +100,32 @@ def test_a_primary_that_may_be_replaced_sends_new_sessions_on(build):
 
 
 @needs_root
+@pytest.mark.parametrize("had_doubted", [True, False])
+def test_an_agent_that_starts_on_a_cut_off_primary_sends_clients_on_too(build, had_doubted):
+    settings = takeover_settings()["matriarch"] | {"protect_commits": True}
+    with running(build, "etcd", matriarch=settings, ttl=60) as (herd, primary, client):
+        primary.query("CREATE ROLE app LOGIN PASSWORD 'secret'")
+        log_in = [*primary.place.command_prefix, system.POSTGRES_BIN / "psql", f"host={primary.host} port={primary.postgres_port} user=app password=secret", "-l"]
+        ask = [*primary.place.command_prefix, "curl", "--noproxy", "*", "-so", "/dev/null", "-w", "%{http_code}", primary.url("/primary")]
+
+        def is_closed():
+            return "cut off from its cluster" in system.run(log_in).stderr and system.run(ask).stdout == "503"
+
+        [agent] = primary.agent()
+        if not had_doubted:
+            system.send([agent], signal.SIGSTOP)
+        herd.cut_off(primary)
+        if had_doubted:
+            system.wait_until(is_closed, 10, "it doubts")
+        system.send([agent], signal.SIGKILL)
+        successor = successor_of(primary, client)
+        system.wait_until(lambda: primary.agent() not in ([], [agent]), 10, "another agent runs")
+        assert is_closed() if had_doubted else system.within(25, is_closed, 0.5)
+        herd.bring_back(primary)
+        assert herd.wait_ready() is successor and not client.lost(successor)
+
+
+@needs_root
 def test_nobody_returns_to_the_fenced_primary_by_tag_reload_or_restart(build):
     with running(build, "etcd", synchronous_mode="quorum") as (herd, primary, client):
         other = herd.replicas()[0]
