@@ -159,6 +159,8 @@ Words members_without_guard(const client::MemberSteps& members) {
   for (const auto& member : members.api_urls) {
     json::object told;
     const std::string failure = failure_of([&] { told = members.run_on(member.first, "describe-for-routers", {}); });
+    // Nothing can be set up without the primary, and a refused login is no missing library.
+    if (!failure.empty() && member.first == members.primary) throw Failure{failure};
     if (!model::flag_at(told, "guards_pools"))
       names.push_back(failure.empty() ? member.first : fmt::format("{} ({})", member.first, failure));
   }
