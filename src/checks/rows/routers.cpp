@@ -56,7 +56,8 @@ std::vector<Check> router_rows() {
        "each PgBouncer's reset, and each member's library",
        "In a transaction pool, a client's session passes to the next client, or is lost without an error.",
        {"on the router's host: {matriarch} route pgbouncer --pool session",
-        "or restart the servers with matriarch.protect_commits; or accept the loss with --risk-lost-session-state"},
+        "the server then needs a connection for each client. Or keep the pool, and load matriarch.protect_commits by "
+        "{matriarch} rolling-restart; or accept the loss with --risk-lost-session-state"},
        by_probe("pool_unguarded")},
       {"router_outdated",
        Verdict::kWarn,
