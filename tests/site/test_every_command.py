@@ -78,7 +78,7 @@ def test_every_command_has_a_document_and_a_dry_run_changes_nothing(cluster, rep
         if name in REFUSED:
             is_right = code == 1 and documents[0]["ok"] is False and documents[0]["error"]
         else:
-            is_right = (code == 0 or code == 1 and name in ("status", "doctor", "why-no-leader")) and (len(documents) == 1 or name == "events")
+            is_right = (code == 0 or code == 1 and name in ("status", "doctor", "why-no-leader")) and (len(documents) == 1 or name in ("events", "logs"))
         if not is_right:
             wrong[name] = code, documents
         assert not row["changes"] or state() == before, name
