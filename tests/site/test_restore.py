@@ -115,7 +115,7 @@ def test_a_drill_and_a_successor_have_the_configuration_and_touch_nothing_of_the
 
     def is_as_the_lost_one(host):
         def gets_in(user):
-            return host.type(f"psql -h localhost -U {user} -Atc 'TABLE kept' postgres", PGPASSWORD="secret", may_fail=True) == "7"
+            return host.type(f"psql -h localhost -U {user} -Atc 'TABLE kept' postgres", PGPASSWORD="secret", may_fail=True) == "7\n"
         return (host.ask("SHOW timezone"), host.ask("SHOW work_mem")) == ("Asia/Tokyo", "7MB") and gets_in("shop") and not gets_in("leaver")
 
     spare.type("matriarch create trial --from-backup /mnt/nfs/backups --stanza main --drill")
