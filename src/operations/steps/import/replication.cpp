@@ -302,7 +302,8 @@ void forget_strays(Database& database, const std::string& position) {
 
 Replication watch(Sides& sides) {
   Replication seen;
-  system::Wait launch(6s, 50ms);  // PostgreSQL starts a worker within wal_retrieve_retry_interval
+  // PostgreSQL begins to start workers within wal_retrieve_retry_interval, and takes one after the other.
+  system::Wait launch(6s + 500ms * std::ssize(sides.databases), 50ms);
   for (Database& database : sides.databases) {
     const std::string trouble = failure_of([&] { watch_database(database, launch, seen); });
     if (seen.trouble.empty()) seen.trouble = trouble;
