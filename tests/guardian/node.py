@@ -267,7 +267,7 @@ class Node:
 
     def wal_position(self):
         """Changes with every commit, also of a server that nobody can ask any more."""
-        return [(f.name, f.stat().st_mtime_ns) for f in sorted((self.data / "pg_wal").iterdir()) if f.is_file()]
+        return [(f.name, f.stat().st_mtime_ns) for f in sorted((self.data / "pg_wal").glob("0*"))]
 
     def last_ack(self):
         for writer in self.writers:
