@@ -61,7 +61,7 @@ class DayTwo(Herd):
     def archive_a_row(self):
         """Returns its file in the repository."""
         self.add_row()
-        [(name,)] = self.leader().query("SELECT pg_walfile_name(pg_switch_wal() - 1)")
+        [(name,)] = self.leader().query(f"SELECT pg_walfile_name(pg_switch_wal(){' - 1' * (VERSION > 13)})")
         return system.wait_until(lambda: next(self.repository.rglob(f"{name}-*.lz4"), None), 20, "it is archived")
 
     def rows_beside(self, *target):
