@@ -8,6 +8,8 @@ from herd import system
 
 def answers_to(command):
     """Whatever it proposes, and yes; a query."""
+    if " edit-config " in command:
+        return "y\n"
     return "SELECT pg_is_in_recovery();\n" if command.startswith("psql") else "\n\n\ny\n"
 
 
