@@ -12,11 +12,13 @@ ROOT = Path(__file__).resolve().parent.parent
 PROGRAMS = ["patroni", "matriarch"]
 
 
-def common_options(description: str) -> argparse.ArgumentParser:
+def common_options(description: str, at_site: bool = False) -> argparse.ArgumentParser:
+    """A site installs the package of build/packages, and keeps only its logs."""
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--build", default=str(ROOT / "build/release"), help="directory of the programs (default: %(default)s)")
     parser.add_argument("--json", help="write the raw numbers here")
-    parser.add_argument("--keep", action="store_true", help="keep the work directories, for their logs")
+    if not at_site:
+        parser.add_argument("--build", default=str(ROOT / "build/release"), help="directory of the programs (default: %(default)s)")
+        parser.add_argument("--keep", action="store_true", help="keep the work directories, for their logs")
     return parser
 
 
@@ -26,8 +28,8 @@ def positive(text: str) -> int:
     return int(text)
 
 
-def comparing_options(description: str, programs: list[str] = PROGRAMS) -> argparse.ArgumentParser:
-    parser = common_options(description)
+def comparing_options(description: str, programs: list[str] = PROGRAMS, at_site: bool = False) -> argparse.ArgumentParser:
+    parser = common_options(description, at_site)
     parser.add_argument("--rounds", type=positive, default=10, help="measurements for each figure (default: %(default)s)")
     parser.add_argument("--programs", nargs="+", choices=programs, default=programs, help="only these")
     return parser
