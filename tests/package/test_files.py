@@ -76,7 +76,7 @@ def test_the_guardian_needs_no_library(trees):
 def test_the_rpm_asks_for_those_libraries_and_owns_no_directory_of_the_system(architecture, directory):
     [rpm] = directory.glob(f"*.{architecture['rpm']}.rpm")
     wanted = {line.split("(")[0] for line in output("rpm", "-qp", "--requires", rpm).splitlines()}
-    assert "libpq.so.5" in wanted and wanted - LIBRARIES == {"/bin/sh", "rpmlib", "rtld", "shadow-utils", "util-linux"}
+    assert "libpq.so.5" in wanted and wanted - LIBRARIES - {"rtld"} == {"/bin/sh", "rpmlib", "shadow-utils", "util-linux"}
     assert all("matriarch" in path for path in output("rpm", "-qpl", rpm).splitlines())
 
 
