@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 #include <initializer_list>
+#include <ranges>
+#include <span>
 
 #include "model/log_messages.hpp"
 #include "model/text.hpp"
@@ -22,8 +24,9 @@ std::string up_to_any(std::string_view text, std::initializer_list<std::string_v
   return fmt::format("{}{}", text.substr(0, end), end < text.size() ? kLeftOut : "");
 }
 
+// A parallel worker's prefix has no user.
 bool is_of_session(const LogMessage& message) {
-  return message.prefix.contains('@');
+  return message.prefix.contains('@') || message.has_statement;
 }
 
 // With exit_on_error, any error of a session is FATAL.
@@ -41,7 +44,8 @@ constexpr std::string_view kKnownBeginnings =
     "terminating connection due to administrator command|terminating connection |password authentication failed |"
     "no pg_hba.conf entry |pg_hba.conf rejects |sorry, too many clients|remaining connection slots |"
     "number of requested standby connections |the database system is starting up|the database system is shutting down|"
-    "the database system is |archiving write-ahead log file |oldest xmin is far in the past|database |role ";
+    "the database system is |recovery still waiting |recovery finished waiting |"
+    "archiving write-ahead log file |oldest xmin is far in the past|database |role ";
 
 std::string known_beginning_of(std::string_view text) {
   for (const std::string_view known : split(kKnownBeginnings, '|')) {
@@ -52,10 +56,11 @@ std::string known_beginning_of(std::string_view text) {
 
 std::string harmless_text(const LogMessage& message) {
   if (ends_a_process(message)) return message.text;
-  // A parallel worker's prefix has no user.
   if (message.label == "FATAL" || message.label == "ERROR" || message.label == "WARNING")
     return known_beginning_of(message.text);
   if (is_of_session(message) || message.label != "LOG") return std::string(kLeftOut);
+  // Of a trigger in a subscription's worker, or of a scheduled job.
+  if (message.has_context) return known_beginning_of(message.text);
   // The prefix may not tell a session. In every language, two blanks follow the duration of a slow statement.
   return up_to_any(message.text, {"  ", "statement: ", "execute ", "AUDIT: ", "\n"});
 }
@@ -96,6 +101,17 @@ bool may_have_torn_messages(const std::vector<std::string_view>& lines) {
   return false;
 }
 
+// In stderr, context and statement are among the labelled lines after the message.
+void note_what_follows(LogMessage& message, std::span<const std::string_view> lines) {
+  for (const std::string_view line : lines) {
+    if (line.starts_with('\t')) continue;
+    const std::string label = message_of_line(line).label;
+    if (label == "CONTEXT") message.has_context = true;
+    if (label == "STATEMENT") message.has_statement = true;
+    if (!label.empty() && label != "DETAIL" && label != "HINT" && label != "QUERY" && label != "CONTEXT") return;
+  }
+}
+
 }  // namespace
 
 std::string stderr_without_statements(std::string_view log) {
@@ -103,9 +119,11 @@ std::string stderr_without_statements(std::string_view log) {
   const bool may_be_torn = may_have_torn_messages(lines);
   std::string kept;
   bool follows_an_end = false;
-  for (const std::string_view line : lines) {
+  for (const auto [number, line] : std::views::enumerate(lines)) {
     if (line.empty() || line.starts_with('\t')) continue;
-    const LogMessage message = message_of_line(line);
+    LogMessage message = message_of_line(line);
+    if (message.label == "LOG" || message.label == "FATAL")
+      note_what_follows(message, std::span(lines).subspan(static_cast<std::size_t>(number) + 1));
     const bool is_whole = message.label.empty() ? begins_with_level(line) : message.prefix.size() <= kLongestPrefix;
     if (may_be_torn && !is_whole) {
       kept += fmt::format("{}\n", kLeftOut);

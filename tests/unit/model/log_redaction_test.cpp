@@ -29,12 +29,29 @@ TEST(LogRedaction, LeavesOutStatementsAndValuesWhateverThePrefix) {
   }
 }
 
+// Parallel workers, subscriptions' triggers and scheduled jobs have no user in their prefix.
+TEST(LogRedaction, LeavesOutWhatCodeSaysInAWorker) {
+  for (const char* log : {"[7] LOG:  secret\n[7] CONTEXT:  PL/pgSQL function f() line 1 at RAISE\n",
+                          "[7] LOG:  secret\n\tmore\n[7] DETAIL:  x\n[7] HINT:  y\n[7] ZUSAMMENHANG:  f()\n",
+                          "[7] LOG:  secret\n[7] STATEMENT:  SELECT f()\n",
+                          "[7] FATAL:  invalid input: secret\n[7] DETAIL:  secret\n[7] STATEMENT:  SELECT f()\n"}) {
+    EXPECT_THAT(stderr_without_statements(log), testing::Not(testing::HasSubstr("secret")));
+  }
+  EXPECT_EQ(csvlog_without_statements("2030-03-04 10:00:00.123 UTC,,,7,,1.7,1,,,,0,LOG,00000,secret,,,,,f(),\n"),
+            "2030-03-04 10:00:00.123 UTC [7] LOG:  [left out]\n");
+  EXPECT_EQ(jsonlog_without_statements(
+                R"({"timestamp":"T","pid":7,"error_severity":"LOG","message":"secret","statement":"secret"})"),
+            "T [7] LOG:  [left out]\n");
+  EXPECT_EQ(stderr_without_statements("[7] LOG:  starting\n[8] PANIC:  bad page\n[8] CONTEXT:  WAL redo\n"),
+            "[7] LOG:  starting\n[8] PANIC:  bad page\n[8] CONTEXT:  [left out]\n");
+}
+
 TEST(LogRedaction, TakesOnlyTheMessageOfARecord) {
   EXPECT_EQ(csvlog_without_statements("2030-03-04 10:00:00.123 UTC,app,shop,7,,1.7,1,,,,0,ERROR,23505,"
                                       "\"duplicate key \"\"k\"\"\",secret,,,,,secret\n"),
             "2030-03-04 10:00:00.123 UTC [7] app@shop ERROR:  duplicate key [left out]\n");
   EXPECT_EQ(jsonlog_without_statements(
-                R"({"timestamp":"T","pid":7,"error_severity":"FATAL","message":"no room","statement":"secret"})"),
+                R"({"timestamp":"T","pid":7,"error_severity":"FATAL","message":"no room","context":"secret"})"),
             "T [7] FATAL:  no room\n");
 }
 
