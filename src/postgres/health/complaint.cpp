@@ -102,14 +102,18 @@ asio::awaitable<void> await_last_words(std::shared_ptr<Site> site) {
   (void)co_await wait_ready(end, asio::posix::stream_descriptor::wait_read, deadline_in(model::Milliseconds(300)));
 }
 
+std::optional<system::LogPlace> place_of_log(const model::Settings& settings) {
+  const auto size = static_cast<std::uint64_t>(settings.dynamic.server_log_size);
+  if (size == 0) return std::nullopt;
+  return system::LogPlace{.directory = model::server_log_directory(settings), .most_bytes = size};
+}
+
 }  // namespace
 
 asio::awaitable<std::shared_ptr<system::Fd>> open_server_log(std::shared_ptr<Site> site) {
   if (site->server_log.copier) (void)system::try_reap(*site->server_log.copier);  // it ended with the last server
   site->server_log.copier.reset();
-  std::optional<system::LogPlace> place;
-  if (const auto size = static_cast<std::uint64_t>(site->settings->dynamic.server_log_size); size > 0)
-    place = {.directory = model::server_log_directory(*site->settings), .most_bytes = size};
+  const auto place = place_of_log(*site->settings);
   auto open = [log = site->server_log.log, place] { return std::make_shared<ServerLog::Opened>(log.open(place)); };
   const auto opened = co_await on_file_thread(site->files, std::move(open));
   if (!opened->trouble.empty())
@@ -117,6 +121,21 @@ asio::awaitable<std::shared_ptr<system::Fd>> open_server_log(std::shared_ptr<Sit
   if (opened->copier.pidfd && place) site->info("PostgreSQL logs into " + place->directory + ": see `matriarch logs`");
   if (opened->copier.pidfd) site->server_log.copier = std::move(opened->copier.pidfd);
   co_return std::make_shared<system::Fd>(std::move(opened->stderr_of_server));
+}
+
+asio::awaitable<bool> resume_server_log(Site& site) {
+  if (!site.postmaster.process) co_return false;
+  auto resume = [log = site.server_log.log, pid = site.postmaster.process->pid, place = place_of_log(*site.settings)] {
+    return std::make_shared<system::SystemResult<system::Child>>(log.resume(pid, place));
+  };
+  const auto resumed = co_await on_file_thread(site.files, std::move(resume));
+  if (!*resumed)
+    site.warn("PostgreSQL's log is lost, and no process can be started for it: " + resumed->error().message());
+  if (!*resumed || !(*resumed)->pidfd) co_return false;
+  site.warn("the process that writes PostgreSQL's log had ended, so lines may be missing. Another one goes on");
+  if (site.server_log.copier) (void)system::try_reap(*site.server_log.copier);
+  site.server_log.copier = std::move((*resumed)->pidfd);
+  co_return true;
 }
 
 asio::awaitable<void> learn_why_it_ended(std::shared_ptr<Site> site) {

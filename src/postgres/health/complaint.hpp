@@ -10,6 +10,8 @@ namespace matriarch::postgres {
 // The descriptor for the stdout and stderr of a server that is about to be started. If it is -1, the server writes
 // where we do.
 asio::awaitable<std::shared_ptr<system::Fd>> open_server_log(std::shared_ptr<Site> site);
+// Replaces the process that copies the running server's log, if that was killed. True if it has.
+asio::awaitable<bool> resume_server_log(Site& site);
 
 // For a server that did not start, or ended by itself.
 asio::awaitable<void> learn_why_it_ended(std::shared_ptr<Site> site);

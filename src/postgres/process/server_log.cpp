@@ -1,6 +1,7 @@
 #include "postgres/process/server_log.hpp"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <fmt/format.h>
@@ -8,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <filesystem>
 #include <system_error>
 #include <utility>
 
@@ -126,21 +128,39 @@ bool tells_of_missing_wal(std::string_view complaint) {
          complaint.starts_with("FATAL:  could not start WAL streaming: ERROR:  requested starting point ");
 }
 
+system::SystemResult<system::Child> ServerLog::copy_from(const system::Fd& pipe,
+                                                         const std::optional<system::LogPlace>& place) const {
+  std::vector<std::string> command = copier_;
+  command.push_back(file_);
+  if (place) command.insert(command.end(), {place->directory, std::to_string(place->most_bytes)});
+  return system::spawn({.argv = std::move(command),
+                        .environment = environment_,
+                        .redirections = {{0, pipe.get()}},
+                        .new_session = true});
+}
+
 ServerLog::Opened ServerLog::open(const std::optional<system::LogPlace>& place) const {
   std::array<int, 2> ends{};
   if (copier_.empty()) return {};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return {.trouble = std::generic_category().message(errno)};
   const system::Fd read_end(ends[0]);
   system::Fd write_end(ends[1]);
-  std::vector<std::string> command = copier_;
-  command.push_back(file_);
-  if (place) command.insert(command.end(), {place->directory, std::to_string(place->most_bytes)});
-  auto child = system::spawn({.argv = std::move(command),
-                              .environment = environment_,
-                              .redirections = {{0, read_end.get()}},
-                              .new_session = true});
+  auto child = copy_from(read_end, place);
   if (!child) return {.trouble = child.error().message()};
   return {.stderr_of_server = std::move(write_end), .copier = std::move(*child)};
+}
+
+// Either end of a pipe can be opened anew through /proc. The writing one polls as an error while there is no reader.
+system::SystemResult<system::Child> ServerLog::resume(pid_t postmaster,
+                                                      const std::optional<system::LogPlace>& place) const {
+  const std::string path = fmt::format("/proc/{}/fd/2", postmaster);
+  std::error_code has_ended;
+  if (copier_.empty() || !std::filesystem::is_fifo(path, has_ended)) return {};
+  const system::Fd write_end(::open(path.c_str(), O_WRONLY | O_CLOEXEC | O_NONBLOCK));
+  pollfd state{.fd = write_end.get(), .events = 0, .revents = 0};
+  if (::poll(&state, 1, 0) != 1) return {};
+  const system::Fd read_end(::open(fmt::format("/proc/self/fd/{}", write_end.get()).c_str(), O_RDONLY | O_CLOEXEC));
+  return copy_from(read_end, place);
 }
 
 std::optional<system::LogTally> ServerLog::tally() const {

@@ -42,12 +42,17 @@ class ServerLog {
   };
   // With a place the log goes into files there, and not where ours goes.
   Opened open(const std::optional<system::LogPlace>& place) const;
+  // A new copier, if nobody reads that server's stderr any more. Else none.
+  system::SystemResult<system::Child> resume(pid_t postmaster, const std::optional<system::LogPlace>& place) const;
   // Nothing: the log of the server that was started last goes to no files of ours.
   std::optional<system::LogTally> tally() const;
   // Of the server that was started last, from its start on.
   std::string end(const std::string& data_directory) const;
 
  private:
+  system::SystemResult<system::Child> copy_from(const system::Fd& pipe,
+                                                const std::optional<system::LogPlace>& place) const;
+
   std::vector<std::string> copier_, environment_;
   std::string file_;
 };

@@ -4,6 +4,8 @@
 
 #include <system_error>
 
+#include "postgres/health/complaint.hpp"
+
 namespace matriarch::postgres {
 namespace {
 
@@ -29,6 +31,7 @@ ProbeFindings losses_in(const system::LogTally& tally) {
 }  // namespace
 
 asio::awaitable<ProbeFindings> look_for_log_losses(Site& site) {
+  if (co_await resume_server_log(site)) co_return ProbeFindings();  // the tally is still that of the last one
   auto look = [log = site.server_log.log] { return log.tally().transform(losses_in).value_or(ProbeFindings()); };
   co_return co_await on_file_thread(site.files, std::move(look));
 }

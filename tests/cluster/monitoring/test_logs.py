@@ -127,6 +127,24 @@ def test_a_burst_arrives_whole_while_the_agent_is_killed(herd):
     assert node.postmaster() == postmaster and dropped(node) == 0
 
 
+def test_the_log_goes_on_when_the_process_that_writes_it_was_killed(herd):
+    node = herd.leader()
+    postmaster = node.postmaster()
+
+    def copiers():
+        return system.run(["pgrep", "-f", f"copy-log .* {node.directory}/data.log "]).stdout.split()
+
+    def is_logged():
+        burst(node, "written-again", 1)
+        return "log_lines_dropped" not in herd.causes() and "written-again" in text_of(files_of(node))
+
+    [copier] = copiers()
+    system.send([int(copier)], signal.SIGKILL)
+    system.wait_until(is_logged, 20, "the log goes on", every_s=1)
+    assert node.postmaster() == postmaster and len(copiers()) == 1
+    assert "written-again" in logs(herd, "--member", node.name, "--since", "10s")
+
+
 def test_follow_goes_on_over_a_restart_and_a_stopped_node_still_has_its_log(herd):
     standby, other = herd.replicas()
     seen = herd.work / "followed"
