@@ -19,7 +19,7 @@ using ports::Level;
 namespace {
 
 constexpr std::size_t kRecentDecisions = 50;
-constexpr Milliseconds kStoreRetry{1000};
+constexpr Milliseconds kStoreRetry{1000}, kLongestStartOfStore{5000};
 constexpr std::size_t kMaxEventText = 200;
 
 }  // namespace
@@ -374,6 +374,7 @@ asio::awaitable<bool> Agent::start_up() {
     co_return false;
   }
   keep_page_truthful();
+  if (settings_->dynamic.takeover && !settings_->dynamic.pause) asio::co_spawn(executor_, doubt_without_store(), EndsTheAgent{});
   co_await wait_for_store();
   recall_scheduled_restart();
   if (stopping_) co_return true;
@@ -409,6 +410,15 @@ asio::awaitable<void> Agent::wait_for_store() {
     if (!std::exchange(said, true)) world_.journal.log(Level::kWarning, "waiting for the store: " + view.error().what);
     co_await alarm_.sleep_until(world_.clock.now() + kStoreRetry);
   }
+}
+
+// No rule is asked without a view, and the standbys' addresses are in it too. The first decision ends this doubt.
+asio::awaitable<void> Agent::doubt_without_store() {
+  if (!co_await world_.clock.sleep_until(world_.clock.now() + kLongestStartOfStore)) co_return;
+  if (world_.board.latest() || world_.store.view() || !world_.board.lease().holds(world_.clock.now())) co_return;
+  world_.journal.log(Level::kWarning, "the store has not answered since this agent began: another member may have taken over, so health checks fail here");
+  world_.guardian.publish_doubt(true);
+  if (on_doubt_at_start_) on_doubt_at_start_();
 }
 
 asio::awaitable<void> Agent::look_for_namesake() {

@@ -44,6 +44,8 @@ class Agent {
   bool serves() const;
   // Called at each look at a closed store, in place of a decision.
   void on_closed_store(std::function<void()> callback) { on_closed_store_ = std::move(callback); }
+  // Called if the agent holds a lease but cannot read the store for its first decision: another member may have taken over.
+  void on_doubt_at_start(std::function<void()> callback) { on_doubt_at_start_ = std::move(callback); }
   // While false, a cluster that has another site does not open.
   void set_has_asked_other_site(bool has_asked);
   void request_stop();    // SIGTERM
@@ -52,6 +54,7 @@ class Agent {
  private:
   boost::asio::awaitable<bool> start_up();
   boost::asio::awaitable<void> wait_for_store();
+  boost::asio::awaitable<void> doubt_without_store();
   boost::asio::awaitable<void> look_for_namesake();
   void recall_scheduled_restart();
   void leave_to_namesake(bool stop_postgres);
@@ -80,7 +83,7 @@ class Agent {
   Judge judge_;
   std::shared_ptr<const model::Settings> settings_;
   MakeSettings make_settings_;
-  std::function<void()> on_closed_store_;
+  std::function<void()> on_closed_store_, on_doubt_at_start_;
   Alarm alarm_;
   StepDown step_down_;
   Writer writer_;

@@ -395,18 +395,6 @@ class AgentProgram {
 
   static boost::json::value note_of_doubt(const model::LeaseState& lease) { return std::chrono::floor<model::Milliseconds>(lease.valid_until.time_since_epoch()).count(); }
 
-  // An agent decides nothing before it has read the store, and cannot know whether a standby has taken over meanwhile.
-  asio::awaitable<void> doubt_without_store() {
-    constexpr model::Milliseconds kLongestStartOfStore{5'000};
-    if (!co_await main_clock_.sleep_until(main_clock_.now() + kLongestStartOfStore)) co_return;
-    const model::LeaseState lease = board_.lease();
-    if (board_.latest() || store_->records().view() || !lease.holds(main_clock_.now()) || !settings_->dynamic.takeover || settings_->dynamic.pause) co_return;
-    journal_.log(Level::kWarning, "the store has not answered since this agent began: another member may have taken over, so health checks fail here");
-    begins_in_doubt_ = true;
-    guardian_->publish_doubt(true);
-    doubt_file_.keep(note_of_doubt(lease));
-  }
-
   int run_loops() {
     auto warn = [this](std::string text) { journal_.log(Level::kWarning, std::move(text)); };
     peers_ = std::make_unique<peers::HttpPeers>(main_.get_executor(), settings_, warn, process_);
@@ -425,7 +413,10 @@ class AgentProgram {
     steps_->begin_liaison([this] { agent_->set_has_asked_other_site(true); });
     second_store_.emplace(configuration_, store_place("next store: "), world, *agent_, *postmaster_, journal_);
     begins_in_doubt_ = doubt_file_.read().value_or(nullptr).is_number();
-    asio::co_spawn(main_, doubt_without_store(), asio::detached);
+    agent_->on_doubt_at_start([this] {
+      begins_in_doubt_ = true;
+      doubt_file_.keep(note_of_doubt(board_.lease()));
+    });
     if (auto left = restart_file_.read()) agent_->inherit_restart(std::move(*left));
     if (const auto left = sync_file_.read()) agent_->inherit_sync(*left);
     board_.on_publish([this] {
