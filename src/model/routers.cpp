@@ -53,6 +53,15 @@ std::string Router::route_words() const {
   return way() == to_text(kind) ? way() : fmt::format("{} --pool {}", to_text(kind), to_text(pool));
 }
 
+NextStep Router::route_again() const {
+  const NextStep step =
+      beside.empty()
+          ? NextStep::incomplete("matriarch -d API_URL route " + route_words(),
+                                 "log in as /usr/share/doc/matriarch/routing.md says for an application's host")
+          : NextStep::command("{matriarch} route " + route_words());
+  return step.on(host_name());
+}
+
 std::string Router::title() const {
   if (kind == RouterKind::kDirect) return "the follower on " + host_name();
   return fmt::format("{} at {}:{}", is_pooler() ? "PgBouncer" : "HAProxy", address.host, address.port);

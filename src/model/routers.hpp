@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "model/next_step.hpp"
 #include "model/settings.hpp"
 
 namespace matriarch::model {
@@ -59,6 +60,7 @@ struct Router {
   std::string role() const;  // of a PgBouncer, in the server
   // What follows `route` to set it up again.
   std::string route_words() const;
+  NextStep route_again() const;
   std::string host_name() const { return name.substr(0, name.rfind('-')); }
   std::string title() const;  // "HAProxy at 10.0.0.4:5000"
   bool operator==(const Router&) const = default;

@@ -34,10 +34,7 @@ boost::json::array Followers::probe(const model::DynamicSettings& dynamic, model
           {"says",
            fmt::format("hears that {} cannot read the users and pg_hba, or cannot apply them: it learns of no change",
                        router)},
-          {"next",
-           fmt::format("on the router's host, once more: {{matriarch}} route {}        (if that changes nothing: "
-                       "journalctl -u 'matriarch-*')",
-                       listed.route_words())}});
+          {"next", listed.route_again().text() + "; if that changes nothing: journalctl -u 'matriarch-*'"}});
     } else if (word.lacks_addresses) {
       findings.push_back(boost::json::object{
           {"says", fmt::format("hears that {} cannot resolve a name in pg_hba, and applies its line to all other hosts",

@@ -12,12 +12,13 @@ Findings routers_outdated(const Look& look) {
   Findings findings;
   for (const model::Router& router : model::routers_in(look.dynamic.document)) {
     if (router.follows_hba() || router.kind == model::RouterKind::kDirect) continue;
+    Step again = router.route_again();
+    again.remark =
+        "upgrade the package there first; this restarts the router" + (again.remark.empty() ? "" : "; " + again.remark);
     findings.push_back(
         {.text = fmt::format("{} was set up by an earlier version, and does not apply pg_hba to its clients",
                              router.title()),
-         .next = Steps{Step::command("{matriarch} route " + router.route_words(),
-                                     "upgrade the package there first; this restarts the router")
-                           .on(router.host_name())}});
+         .next = Steps{again}});
   }
   return findings;
 }

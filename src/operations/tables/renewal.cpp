@@ -160,9 +160,9 @@ Words who_is_behind(const Turn& turn) {
   for (const model::Router& router : model::routers_in(turn.configuration())) {
     if (has(renewal.routers_behind, router.name))
       lines.push_back(
-          fmt::format("the router {0}: on {2}, run `matriarch route {1}` again, with a member's authority.crt. If that "
+          fmt::format("the router {0}: on {2}, run `{3}` again, with a member's authority.crt. If that "
                       "host is gone: {{matriarch}} route {1} --remove --name {2}",
-                      router.name, router.route_words(), router.host_name()));
+                      router.name, router.route_words(), router.host_name(), router.route_again().action));
   }
   return lines;
 }

@@ -78,7 +78,7 @@ void judge_own_pool(const std::vector<model::Pool>& pools, const model::Router& 
   const auto own = std::ranges::find(pools, router.role(), &model::Pool::user);
   if (own != pools.end() && own->waits_for_login() && own->longest_wait_s >= 3) {
     probed.fail("router_astray", fmt::format("is the primary, but logins through {} fail", router.title()),
-                {"on the router's host, once more: {matriarch} route " + router.route_words()});
+                router.route_again());
   } else if (own == pools.end() || own->clients == 0 || own->servers == 0) {
     probed.excuse("router_astray", "sees no login through " + router.title());
   }

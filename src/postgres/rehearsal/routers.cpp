@@ -60,7 +60,7 @@ void judge_access(const ServerAccess& server, const model::Router& router, const
                              router.title(), line.rule.text, access.danger()),
          .kind = line.is_certain ? Kind::kFailed : Kind::kExcused});
   }
-  const auto again = model::NextStep::command("{matriarch} route " + router.route_words()).on(router.host_name());
+  const auto again = router.route_again();
   if (const auto bypasses = access.bypasses(server.rules); !bypasses.empty()) {
     probed.fail("router_bypasses_hba",
                 fmt::format("keeps out whom {} lets in: {}", router.title(), model::first_few(bypasses)),
@@ -91,7 +91,7 @@ std::vector<model::Router> routers_to_ask(const model::Settings& settings, Probe
     if (router.is_pooler() && !std::ranges::contains(settings.pgbouncer.hosts, router.address)) {
       probed.fail("router_astray",
                   fmt::format("lacks {} in matriarch.pgbouncer, and can neither ask nor pause it", router.name),
-                  {"on the router's host, once more: {matriarch} route " + router.route_words()});
+                  router.route_again());
     } else if (router.kind != model::RouterKind::kDirect) {
       routers.push_back(std::move(router));
     }

@@ -22,6 +22,13 @@ std::string trust_at(const char* member, const std::string& lines, const Router&
   return found.empty() ? "no" : found.front().is_certain ? "yes" : "perhaps";
 }
 
+TEST(Router, IsSetUpAgainThroughTheApiWhereNoNodeRuns) {
+  EXPECT_EQ(router_beside_db1(RouterKind::kHaproxy).route_again().text(), "on db1: {matriarch} route haproxy");
+  const NextStep step = Router{.name = "app-haproxy"}.route_again();
+  EXPECT_EQ(step.without_remark().text(), "on app: matriarch -d API_URL route haproxy");
+  EXPECT_EQ(step.kind, NextStep::Kind::kIncomplete);
+}
+
 TEST(RouterAccess, FindsTheLinesThatAskForNoSecret) {
   struct {
     const char *member, *lines, *by_haproxy, *by_pgbouncer;
