@@ -30,9 +30,15 @@ bool deposed_primary_runs(const Situation& s) {
   const bool is_being_killed = s.seen.task && s.seen.task->request.demote == model::DemoteMode::kImmediateNoLock;
   return is_deposed(s) && !paused(s) && may_write(s) && !is_being_killed;
 }
+// An agent that has just started has not doubted yet, and would give the virtual IP back to this host.
 Plan kill_server(const Situation& s) {
   const std::string why = fmt::format("{} has taken over", cluster(s).sync.leader);
-  return {.actions = {model::FencePostgres{why}}, .says = "demoting self because " + why};
+  return {.actions = {model::FencePostgres{why}},
+          .says = "demoting self because " + why,
+          .memory = remembering(s, [&](Memory& memory) {
+            memory.primary.doubted_at = s.seen.now;
+            memory.primary.may_be_replaced = true;
+          })};
 }
 
 bool deposed_with_lease(const Situation& s) {
@@ -98,6 +104,7 @@ Plan ask_store(const Situation& s) {
 // The doubt outlasts the silence: hosts that answer again do not tell what they have done meanwhile. Their consent in
 // failsafe mode does.
 bool is_in_doubt(const Situation& s) {
+  if (is_deposed(s)) return false;  // it is certain, and the store's answer must not open this host again
   return standbys_could_take_over(s) || (s.memory.primary.may_be_replaced && offers_takeover(s) &&
                                          s.memory.primary.failsafe_extended_from < s.memory.primary.doubted_at);
 }

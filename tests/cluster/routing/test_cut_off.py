@@ -1,4 +1,5 @@
 """A primary that is cut off from the members, and not from its clients."""
+import signal
 import subprocess
 
 import psycopg2
@@ -56,3 +57,18 @@ def test_if_nobody_has_taken_over_the_cluster_serves_again_by_itself(herd):
     cut_off(herd, [herd.nodes])
     neighbours(herd.nodes, "del")
     assert herd.wait_healthy(90).query("CREATE TABLE again (); SELECT 1") == [(1,)]
+
+
+def test_an_agent_that_starts_meanwhile_does_not_take_the_virtual_ip_back(herd):
+    old = herd.wait_healthy(90)
+    system.wait_until(herd.offers_takeover, 60, "a take-over is offered")
+    pairs, said, others = [(old, other) for other in herd.replicas()], len(old.log.read_text()), herd.replicas()
+    for pair in pairs:
+        neighbours(pair, "replace", "lladdr", "02:00:00:00:ff:ff")
+    system.wait_until(lambda: "eth0: removed" in old.log.read_text()[said:], 10, "it doubts")
+    system.send(old.agent(), signal.SIGKILL)
+    system.wait_until(lambda: any(node.is_leader() for node in others), 15, "another leads")
+    for pair in pairs:
+        neighbours(pair, "del")
+    assert herd.wait_healthy(90) is not old
+    assert "[deposed]" in old.log.read_text()[said:] and "eth0: set" not in old.log.read_text()[said:]

@@ -134,6 +134,7 @@ TEST(Takeover, APrimaryVetoesASealButNeverACommit) {
   scene.cluster.sync.leader = MemberName("n2");
   EXPECT_FALSE(has_duty(scene, "veto"));
   EXPECT_THAT(decided(scene), FiredRule("deposed"));
+  EXPECT_TRUE(decided(scene).memory.primary.may_be_replaced);
 }
 
 TEST(Takeover, APrimaryThatIsCutOffStopsWhenItsSilenceIsOverAndNotBefore) {
