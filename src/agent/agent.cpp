@@ -414,7 +414,10 @@ asio::awaitable<void> Agent::wait_for_store() {
 
 // No rule is asked without a view, and the standbys' addresses are in it too. The first decision ends this doubt.
 asio::awaitable<void> Agent::doubt_without_store() {
-  if (!co_await world_.clock.sleep_until(world_.clock.now() + kLongestStartOfStore)) co_return;
+  const Instant began = world_.clock.now();
+  // If a renewal is overdue, the store was silent before: agents that are killed again and again do not put the doubt off.
+  const Instant silent_since = std::min(began, world_.guardian.resumable_lease().valid_until - settings_->dynamic.timing.ttl * 3 / 4);
+  if (!co_await world_.clock.sleep_until(std::max(silent_since + kLongestStartOfStore, began + settings_->dynamic.takeover_after))) co_return;
   if (world_.board.latest() || world_.store.view() || !world_.board.lease().holds(world_.clock.now())) co_return;
   world_.journal.log(Level::kWarning, "the store has not answered since this agent began: another member may have taken over, so health checks fail here");
   world_.guardian.publish_doubt(true);

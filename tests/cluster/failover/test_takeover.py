@@ -126,6 +126,21 @@ def test_an_agent_that_starts_on_a_cut_off_primary_sends_clients_on_too(build, h
 
 
 @needs_root
+def test_agents_that_are_killed_again_and_again_do_not_keep_a_cut_off_primary_open(build):
+    with running(build, "etcd", ttl=30) as (herd, primary, client):
+        ask = [*primary.place.command_prefix, "curl", "--noproxy", "*", "-so", "/dev/null", "-w", "%{http_code}", primary.url("/primary")]
+        system.send(primary.agent(), signal.SIGSTOP)
+        herd.cut_off(primary)
+        for _ in range(5):
+            system.send(primary.agent(), signal.SIGKILL)
+            time.sleep(3.5)
+        assert system.run(ask).stdout == "503" and "the store has not answered since this agent began" in primary.log.read_text()
+        successor = successor_of(primary, client)
+        herd.bring_back(primary)
+        assert herd.wait_ready() is successor and not client.lost(successor)
+
+
+@needs_root
 def test_nobody_returns_to_the_fenced_primary_by_tag_reload_or_restart(build):
     with running(build, "etcd", synchronous_mode="quorum") as (herd, primary, client):
         other = herd.replicas()[0]
