@@ -127,7 +127,7 @@ std::vector<LogMessage> messages_in_csvlog(std::string_view log) {
     if (fields.size() <= kStatement) continue;
     messages.push_back({prefix_of(fields[kTime], fields[kPid], fields[kUser], fields[kDatabase]),
                         std::string(label_at_end_of(fields[kSeverity]).english), fields[kState], fields[kText],
-                        fields[kDetail], fields[kHint], !fields[kContext].empty(), !fields[kStatement].empty()});
+                        fields[kDetail], fields[kHint], !fields[kContext].empty() || !fields[kStatement].empty()});
   }
   return messages;
 }
@@ -142,8 +142,8 @@ std::vector<LogMessage> messages_in_jsonlog(std::string_view log) {
     const std::string pid = std::to_string(field_at<std::int64_t>(record, "pid"));
     messages.push_back({prefix_of(field("timestamp"), pid, field("user"), field("dbname")),
                         std::string(label_at_end_of(field("error_severity")).english), field("state_code"),
-                        field("message"), field("detail"), field("hint"), !field("context").empty(),
-                        !field("statement").empty()});
+                        field("message"), field("detail"), field("hint"),
+                        !field("context").empty() || !field("statement").empty()});
   }
   return messages;
 }

@@ -24,9 +24,9 @@ std::string up_to_any(std::string_view text, std::initializer_list<std::string_v
   return fmt::format("{}{}", text.substr(0, end), end < text.size() ? kLeftOut : "");
 }
 
-// A parallel worker's prefix has no user.
+// The prefix of a parallel worker, of a subscription's, or of a scheduled job has no user.
 bool is_of_session(const LogMessage& message) {
-  return message.prefix.contains('@') || message.has_statement;
+  return message.prefix.contains('@') || message.has_context;
 }
 
 // With exit_on_error, any error of a session is FATAL.
@@ -44,7 +44,7 @@ constexpr std::string_view kKnownBeginnings =
     "terminating connection due to administrator command|terminating connection |password authentication failed |"
     "no pg_hba.conf entry |pg_hba.conf rejects |sorry, too many clients|remaining connection slots |"
     "number of requested standby connections |the database system is starting up|the database system is shutting down|"
-    "the database system is |recovery still waiting |recovery finished waiting |"
+    "the database system is |recovery aborted because of insufficient parameter settings|"
     "archiving write-ahead log file |oldest xmin is far in the past|database |role ";
 
 std::string known_beginning_of(std::string_view text) {
@@ -59,8 +59,6 @@ std::string harmless_text(const LogMessage& message) {
   if (message.label == "FATAL" || message.label == "ERROR" || message.label == "WARNING")
     return known_beginning_of(message.text);
   if (is_of_session(message) || message.label != "LOG") return std::string(kLeftOut);
-  // Of a trigger in a subscription's worker, or of a scheduled job.
-  if (message.has_context) return known_beginning_of(message.text);
   // The prefix may not tell a session. In every language, two blanks follow the duration of a slow statement.
   return up_to_any(message.text, {"  ", "statement: ", "execute ", "AUDIT: ", "\n"});
 }
@@ -101,15 +99,14 @@ bool may_have_torn_messages(const std::vector<std::string_view>& lines) {
   return false;
 }
 
-// In stderr, context and statement are among the labelled lines after the message.
-void note_what_follows(LogMessage& message, std::span<const std::string_view> lines) {
+// In stderr, they are among the labelled lines after the message.
+bool begins_with_context(std::span<const std::string_view> lines) {
   for (const std::string_view line : lines) {
-    if (line.starts_with('\t')) continue;
     const std::string label = message_of_line(line).label;
-    if (label == "CONTEXT") message.has_context = true;
-    if (label == "STATEMENT") message.has_statement = true;
-    if (!label.empty() && label != "DETAIL" && label != "HINT" && label != "QUERY" && label != "CONTEXT") return;
+    if (label.empty() || label == "DETAIL" || label == "HINT") continue;
+    return label == "CONTEXT" || label == "STATEMENT" || label == "QUERY";
   }
+  return false;
 }
 
 }  // namespace
@@ -123,7 +120,7 @@ std::string stderr_without_statements(std::string_view log) {
     if (line.empty() || line.starts_with('\t')) continue;
     LogMessage message = message_of_line(line);
     if (message.label == "LOG" || message.label == "FATAL")
-      note_what_follows(message, std::span(lines).subspan(static_cast<std::size_t>(number) + 1));
+      message.has_context = begins_with_context(std::span(lines).subspan(static_cast<std::size_t>(number) + 1));
     const bool is_whole = message.label.empty() ? begins_with_level(line) : message.prefix.size() <= kLongestPrefix;
     if (may_be_torn && !is_whole) {
       kept += fmt::format("{}\n", kLeftOut);

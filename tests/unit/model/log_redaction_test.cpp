@@ -34,6 +34,7 @@ TEST(LogRedaction, LeavesOutWhatCodeSaysInAWorker) {
   for (const char* log : {"[7] LOG:  secret\n[7] CONTEXT:  PL/pgSQL function f() line 1 at RAISE\n",
                           "[7] LOG:  secret\n\tmore\n[7] DETAIL:  x\n[7] HINT:  y\n[7] ZUSAMMENHANG:  f()\n",
                           "[7] LOG:  secret\n[7] STATEMENT:  SELECT f()\n",
+                          "[7] FATAL:  secret\n[7] DETAIL:  secret\n[7] CONTEXT:  processing remote data\n",
                           "[7] FATAL:  invalid input: secret\n[7] DETAIL:  secret\n[7] STATEMENT:  SELECT f()\n"}) {
     EXPECT_THAT(stderr_without_statements(log), testing::Not(testing::HasSubstr("secret")));
   }
@@ -50,9 +51,10 @@ TEST(LogRedaction, TakesOnlyTheMessageOfARecord) {
   EXPECT_EQ(csvlog_without_statements("2030-03-04 10:00:00.123 UTC,app,shop,7,,1.7,1,,,,0,ERROR,23505,"
                                       "\"duplicate key \"\"k\"\"\",secret,,,,,secret\n"),
             "2030-03-04 10:00:00.123 UTC [7] app@shop ERROR:  duplicate key [left out]\n");
-  EXPECT_EQ(jsonlog_without_statements(
-                R"({"timestamp":"T","pid":7,"error_severity":"FATAL","message":"no room","context":"secret"})"),
-            "T [7] FATAL:  no room\n");
+  EXPECT_EQ(
+      jsonlog_without_statements(
+          R"({"timestamp":"T","pid":7,"error_severity":"FATAL","message":"no room","application_name":"secret"})"),
+      "T [7] FATAL:  no room\n");
 }
 
 // As Linux does it: the writer goes on at the end of a page, after others have written.
