@@ -56,7 +56,7 @@ std::string Router::route_words() const {
 NextStep Router::route_again() const {
   const NextStep step =
       beside.empty()
-          ? NextStep::incomplete("matriarch -d API_URL route " + route_words(),
+          ? NextStep::incomplete("matriarch -d https://MEMBER:8008 route " + route_words(),
                                  "log in as /usr/share/doc/matriarch/routing.md says for an application's host")
           : NextStep::command("{matriarch} route " + route_words());
   return step.on(host_name());

@@ -25,7 +25,7 @@ std::string trust_at(const char* member, const std::string& lines, const Router&
 TEST(Router, IsSetUpAgainThroughTheApiWhereNoNodeRuns) {
   EXPECT_EQ(router_beside_db1(RouterKind::kHaproxy).route_again().text(), "on db1: {matriarch} route haproxy");
   const NextStep step = Router{.name = "app-haproxy"}.route_again();
-  EXPECT_EQ(step.without_remark().text(), "on app: matriarch -d API_URL route haproxy");
+  EXPECT_EQ(step.without_remark().text(), "on app: matriarch -d https://MEMBER:8008 route haproxy");
   EXPECT_EQ(step.kind, NextStep::Kind::kIncomplete);
 }
 
