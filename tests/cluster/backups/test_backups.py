@@ -203,6 +203,17 @@ def test_damaged_pages_are_named_and_cost_no_sound_backup(build):
         assert "damaged_pages" not in cluster.causes()
 
 
+def test_backups_go_on_after_the_newest_full_one_was_expired_by_hand(build):
+    with DayTwo(build, size=1) as alone:
+        alone.start()
+        alone.do("backup", "setup", "--repo", alone.repository, "--force")
+        alone.do("backup", "now", "--type", "full")
+        first, second = (one["label"] for one in backups(alone))
+        system.check(*alone.nodes[0].prefix, "pgbackrest", f"--stanza={alone.scope}", f"--set={second}", "expire", cwd="/")
+        alone.do("backup", "now")
+        assert [(one["label"] == first, one["type"], one["usable"]) for one in backups(alone)] == [(True, "full", True), (False, "full", True)]
+
+
 def test_a_backup_that_has_failed_its_trial_displaces_no_sound_one(build):
     with DayTwo(build, size=1) as alone:
         alone.start()

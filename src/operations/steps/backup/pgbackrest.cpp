@@ -77,11 +77,23 @@ class PgBackRest final : public BackupTool {
 
   void end_lending() override { operations::end_lending(node_); }
 
+  // A label must sort behind all that the repository ever had, and begins with that of its full backup. So after a
+  // newer full one was expired by hand, only another full one is taken.
   void take(const TakeOrder& order) override {
+    constexpr const char* kLabelIsTooEarly = "[106]";
+    try {
+      take_as(order.type, order);
+    } catch (const Failure& failure) {
+      if (order.type == "full" || !mentions(failure.what(), kLabelIsTooEarly)) throw;
+      take_as("full", order);
+    }
+  }
+
+  void take_as(const std::string& type, const TakeOrder& order) {
     require_no_successor();
     Words words = order.lent.empty() || has_repository_host() ? Words() : options_for_standby(node_, order.lent);
     if (!order.members.empty() && takes_annotations()) words.push_back(annotation_of(order.members));
-    words.insert(words.end(), {"--repo=1", "--no-expire-auto", "--type=" + order.type, "backup"});
+    words.insert(words.end(), {"--repo=1", "--no-expire-auto", "--type=" + type, "backup"});
     if (has_repository_host())
       run(on_repository_host(with_members(std::move(words), order.lent)), {.on_error_line = tell_share});
     else
