@@ -111,9 +111,7 @@ Aftercare analyze(const Node& node, const UpgradeOrder& order) {
   return found;
 }
 
-// Asks this member's server, and waits a while for one that starts.
-void require_file_of_each_relation(const Node& node) {
-  await_own_server(node);
+Words relations_without_file(const Node& node) {
   Words missing;
   for (const std::string& database : node.databases()) {
     const Words first = ask_column(node.login(database), kRelationsWithoutFile);
@@ -122,6 +120,19 @@ void require_file_of_each_relation(const Node& node) {
     for (const std::string& relation : ask_column(node.login(database), kRelationsWithoutFile)) {
       if (has(first, relation) && missing.size() < 10) missing.push_back(relation);
     }
+  }
+  return missing;
+}
+
+// Asks this member's server, and waits a while for one that starts. A standby restarts about now to copy logical slots.
+void require_file_of_each_relation(const Node& node) {
+  constexpr int kMostTries = 3;
+  Words missing;
+  for (int tries = 1;; ++tries) {
+    await_own_server(node);
+    const std::string failure = failure_of([&] { missing = relations_without_file(node); });
+    if (failure.empty()) break;
+    if (tries == kMostTries) throw Failure(failure);
   }
   if (!missing.empty())
     throw Failure(
