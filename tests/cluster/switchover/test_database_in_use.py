@@ -130,6 +130,8 @@ def test_a_failover_ends_readers_on_the_standbys_that_it_needs(build, mode):
     with Herd(build, dynamic=PATIENT | mode) as herd:
         herd.start()
         old, standbys = herd.leader(), herd.replicas()
+        if mode.get("synchronous_mode") == "quorum":  # the second standby joins it a moment after it streams
+            system.wait_until(lambda: all(node.get("/quorum")[0] == 200 for node in standbys), 20, "both are in the quorum")
         readers = dict(zip(standbys, hold_replay(herd, standbys)))
         processes = old.family()
         system.send(processes, signal.SIGSTOP)  # as a lost host, it closes no connection
