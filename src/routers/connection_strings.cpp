@@ -73,6 +73,9 @@ DsnParameters session_attributes(const WayIn& way) {
 // HAProxy passes the node's own certificate on, and that lacks the router's name.
 DsnParameters tls_parameters(const SqlClient& client, const WayIn& way) {
   if (client.authority.empty()) return given("sslmode", way.router && way.router->has_tls ? "require" : "");
+  // With `require`, libpq verifies the server's certificate if the file exists. JDBC never does.
+  if (client.may_lack_authority)
+    return given("sslmode", "require") + given("sslrootcert", client.use == Use::kJdbc ? "" : client.authority);
   return {{"sslmode", way.is_haproxy() ? "verify-ca" : "verify-full"}, {"sslrootcert", client.authority}};
 }
 

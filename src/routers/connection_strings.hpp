@@ -55,6 +55,7 @@ struct SqlClient {
   Use use = Use::kApp;
   std::string user = {}, database = {};                  // empty: the driver's default
   std::string authority = {};                            // the file by which it verifies the server; empty: it does not
+  bool may_lack_authority = false;                       // without that file it only encrypts
   std::optional<std::chrono::seconds> query_limit = {};  // only JDBC has a parameter for it
 };
 

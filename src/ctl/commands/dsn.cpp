@@ -144,8 +144,8 @@ bool has_authority_of_cluster(const model::Settings& settings, const routers::Wa
          used->second == settings.restapi.tls.certfile;
 }
 
-// The others are carried to hosts without the authority's file by scripts that were written for earlier versions.
-bool verifies_unasked(routers::Use use) {
+// Scripts carry the other strings to hosts without the CA certificate, where they must work too.
+bool insists_on_authority(routers::Use use) {
   return use != routers::Use::kApp && use != routers::Use::kBulk && use != routers::Use::kSubscription &&
          use != routers::Use::kJdbc;
 }
@@ -153,12 +153,21 @@ bool verifies_unasked(routers::Use use) {
 std::pair<std::string, routers::DriverNeeds> dsn_for_client(const DsnRequest& request, routers::SqlClient client,
                                                             const model::Settings& settings, const std::string& cluster,
                                                             const routers::WayIn& way) {
-  const bool names_copy = !request.ca_file && verifies_unasked(client.use) && has_authority_of_cluster(settings, way);
+  const bool is_known = !settings.postgresql.data_dir.empty() || (way.router && way.router->is_pooler());
+  const bool names_copy =
+      !request.ca_file && (is_known || insists_on_authority(client.use)) && has_authority_of_cluster(settings, way);
+  client.may_lack_authority = names_copy && !insists_on_authority(client.use);
   // No application may read the node's own file.
   client.authority =
       names_copy ? fmt::format("/etc/matriarch/{}-authority.crt", cluster) : request.ca_file.value_or("");
   routers::DriverNeeds needs = routers::needs_of(client, way);
-  if (names_copy) {
+  if (client.may_lack_authority) {
+    needs.notes.push_back(
+        {"authority", client.use == routers::Use::kJdbc
+                          ? "To verify the server too, name its CA certificate with --ca-file"
+                          : fmt::format("The client verifies the server only if it has a copy of a node's {} as {}",
+                                        host::Files(cluster).authority, client.authority)});
+  } else if (names_copy) {
     needs.notes.push_back({"authority", fmt::format("The client needs a readable copy of a node's {} as {}. --ca-file "
                                                     "names another place",
                                                     host::Files(cluster).authority, client.authority)});

@@ -126,6 +126,15 @@ TEST(Dsn, LibpqReadsEveryNameBackFromKeywordsAndFromAUrl) {
   }
 }
 
+TEST(Dsn, AStringThatMayLackTheCaCertificateStillDemandsTls) {
+  const routers::WayIn way{.addresses = {{"db1", 5432}}};
+  const auto string_for = [&](routers::Use use) {
+    return routers::connection_string({.use = use, .authority = "/ca.crt", .may_lack_authority = true}, way);
+  };
+  EXPECT_THAT(string_for(routers::Use::kApp), testing::EndsWith(" sslmode=require sslrootcert=/ca.crt"));
+  EXPECT_THAT(string_for(routers::Use::kJdbc), testing::EndsWith("&sslmode=require"));
+}
+
 TEST(Dsn, JdbcGetsALimitOnlyIfItIsNamed) {
   Desk desk;
   EXPECT_EQ(desk.run({"dsn", "--for", "jdbc"}), 0);
