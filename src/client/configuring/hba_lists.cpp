@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "model/admission.hpp"
 #include "model/json_fields.hpp"
@@ -170,6 +171,45 @@ std::vector<HbaTrouble> troubles_at(const ClusterHba& before, const ClusterHba& 
   return troubles;
 }
 
+bool names_other_files(const model::HbaRule& rule) {
+  const auto is_file = [](const model::HbaWord& word) { return !word.is_quoted && word.text.starts_with('@'); };
+  return rule.type.starts_with("include") || std::ranges::any_of(rule.fields | std::views::join, is_file);
+}
+
+struct RulesOfRole {
+  std::vector<model::HbaRule> rules;
+  bool leads = false;
+};
+
+// The configured lines for either role, and the server's own account of its present rules. Only the server reads the
+// files that a line names, so its account replaces such a list.
+std::vector<RulesOfRole> rules_to_judge(const ClusterHba& hba, const std::string& member) {
+  const json::object& told = hba.members.at(member);
+  const bool has_account = told.contains("in_force");
+  std::vector<RulesOfRole> all;
+  bool replaces_list_of_leader = false;
+  for (const bool leads : {true, false}) {
+    auto rules = rules_in_force(hba, member, leads);
+    if (!has_account || std::ranges::none_of(rules, names_other_files))
+      all.push_back({std::move(rules), leads});
+    else if (leads)
+      replaces_list_of_leader = true;
+  }
+  if (has_account)
+    all.push_back({model::parse_hba(field_at<model::HbaLines>(told, "in_force"), field_at<int>(told, "version")),
+                   replaces_list_of_leader});
+  return all;
+}
+
+// The server writes a line in its own way.
+std::string text_among(const std::map<std::string, std::set<std::string>>& known, const model::HbaRule& rule) {
+  for (const auto& [text, members] : known) {
+    if (std::ranges::any_of(model::parse_hba({text}), [&](const auto& one) { return model::say_the_same(one, rule); }))
+      return text;
+  }
+  return rule.text;
+}
+
 }  // namespace
 
 std::string HbaList::place() const {
@@ -226,10 +266,13 @@ RouterObjections objections_to(const model::Router& router, const ClusterHba& hb
   for (const auto& [server, told] : hba.members) {
     const model::RouterAccess access(router, server, field_at(told, "takes_tls", true), users_for_copies(hba));
     found.danger = access.danger();
-    for (const bool leads : {true, false}) {
-      const auto rules = rules_in_force(hba, server, leads);
-      for (const model::TrustingLine& line : access.trusting_lines(rules))
-        (line.is_certain ? found.trusting : found.perhaps_trusting)[line.rule.text].insert(server);
+    if (told.contains("doubt")) found.doubts[server] = model::text_at(told, "doubt");
+    for (const auto& [rules, leads] : rules_to_judge(hba, server)) {
+      if (std::ranges::any_of(rules, names_other_files)) found.with_unread_files.insert(server);
+      for (const model::TrustingLine& line : access.trusting_lines(rules)) {
+        auto& known = line.is_certain ? found.trusting : found.perhaps_trusting;
+        known[text_among(known, line.rule)].insert(server);
+      }
       for (std::string& one : access.bypasses(rules, has_plain_clients)) found.bypasses.insert(std::move(one));
       for (std::string& line : access.widened_lines(rules)) found.widened.insert(model::without_secrets(line));
       if (leads) found.of_proxy = model::lines_for_proxy(rules, users_for_copies(hba));

@@ -51,8 +51,10 @@ struct RouterObjections {
   std::map<std::string, std::set<std::string>> trusting, perhaps_trusting;  // lines, and at which members
   std::string danger;
   std::string refusal, remedy;  // why its own login is refused, and the line that lets it in; empty: it gets in
-  std::set<std::string> bypasses, widened;  // see model::RouterAccess
-  model::HbaLines of_proxy;                 // the addresses that one of the members admits
+  std::map<std::string, std::string> doubts;  // by member: why its server may apply other rules than its files have
+  std::set<std::string> with_unread_files;    // members whose server has not told what the included files contain
+  std::set<std::string> bypasses, widened;    // see model::RouterAccess
+  model::HbaLines of_proxy;                   // the addresses that one of the members admits
 };
 RouterObjections objections_to(const model::Router& router, const ClusterHba& hba, bool has_plain_clients = false);
 

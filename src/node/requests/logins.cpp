@@ -6,6 +6,8 @@
 #include "node/requests/first_login.hpp"
 #include "node_files/own_hba.hpp"
 #include "node_files/passwords.hpp"
+#include "postgres/formats/local_address.hpp"
+#include "postgres/logins/hba_in_force.hpp"
 #include "postgres/logins/needed_logins.hpp"
 #include "postgres/logins/present_logins.hpp"
 #include "rest/access.hpp"
@@ -165,6 +167,12 @@ asio::awaitable<Answer> Logins::look_at_hba(json::object asked) {
   // An agent that is locked out must still answer: the change may be the one that mends it.
   const auto stored = co_await postgres::stored_passwords(settings, login_deadline());
   json::object found;
+  if (stored) {
+    const auto server = co_await postgres::read_server_hba(postgres::local_conninfo(*settings, {}, "pg_hba"), files(),
+                                                           login_deadline());
+    if (server && server->doubt.empty()) found["in_force"] = json::value_from(server->lines);
+    if (server && !server->doubt.empty()) found["doubt"] = server->doubt;
+  }
   found["lists"] = *own.first;
   found["obstacle"] = why_files_are_closed(*settings);
   found["has_hba_file"] = node_files::has_hba_file_elsewhere(settings->postgresql);

@@ -37,21 +37,23 @@ constexpr std::string_view kPooledUsers = R"(
   WHERE rolcanlogin AND rolpassword IS NOT NULL AND COALESCE(rolvaliduntil > now(), true)
     AND NOT EXISTS (SELECT FROM barred WHERE pg_has_role(asked.oid, barred.oid, 'member')))";
 
-// The lines of pg_hba.conf as the disk has them; NULL if they have a mistake. pg_hba_file_rules() drops the quotes that
-// make a keyword a name, so the file's own text tells which lines have such.
+// The lines of pg_hba.conf as the disk has them; NULL if they are not in force, because a line is invalid (it has no
+// type), or a file has changed since the last reload. `error` next to a type only warns that the line cannot match.
+// pg_hba_file_rules() drops the quotes that make a keyword a name, so the file's own text tells which lines have such.
 constexpr std::string_view kHbaOnDisk = R"sql(
   WITH line AS MATERIALIZED (
     SELECT r.*, COALESCE(to_jsonb(r)->>'file_name', current_setting('hba_file')) AS file
     FROM pg_hba_file_rules() WITH ORDINALITY r),
   file AS MATERIALIZED (
-    SELECT file, string_to_array(encode(pg_read_binary_file(file, 0, 16777216, true), 'escape'), E'\n') AS texts
+    SELECT file, string_to_array(encode(pg_read_binary_file(file, 0, 16777216, true), 'escape'), E'\n') AS texts,
+      (pg_stat_file(file, true)).change BETWEEN pg_conf_load_time() AND clock_timestamp() AS has_changed
     FROM line GROUP BY file)
-  SELECT CASE WHEN count(error) = 0 THEN COALESCE(jsonb_agg(jsonb_build_object(
+  SELECT CASE WHEN bool_and(type IS NOT NULL AND has_changed IS NOT TRUE) THEN COALESCE(jsonb_agg(jsonb_build_object(
       'type', type, 'database', database, 'user_name', user_name, 'address', address, 'netmask', netmask,
       'method', CASE WHEN auth_method IN ('scram-sha-256', 'md5', 'password', 'trust')
         AND NOT EXISTS (SELECT FROM unnest(options) one WHERE one LIKE 'clientcert%') THEN auth_method ELSE 'reject' END,
       'quotes_keyword', texts[line_number] ~ '^[^#]*"(all|sameuser|samerole|samegroup|replication|[+][^"]*)"')
-    ORDER BY ordinality), '[]') END
+    ORDER BY ordinality) FILTER (WHERE error IS NULL), '[]') END
   FROM line JOIN file USING (file))sql";
 
 // pg_hba for a pooler: a line for each database, with the names that groups and patterns stand for. Only the server
@@ -87,7 +89,7 @@ constexpr std::string_view kPooledHba = R"(
 // The row without a name tells which run of a server this is, and what else decides how a login goes there.
 // Nothing shows the pg_hba that is in force. So the caller keeps it as `loaded`, from the first question after a
 // reload, and the disk counts only after the next reload that finds no mistake. A session that began after a reload has
-// an earlier time of it.
+// an earlier time of it. `defaults` marks the reported settings that the caller's own session may not show.
 constexpr std::string_view kUsersBody = R"(
 DECLARE
   catalogs text := md5(concat(
@@ -106,7 +108,9 @@ BEGIN
   IF present = known THEN RETURN; END IF;
   IF (loaded->>'run' = run AND (loaded->>'at')::timestamptz >= pg_conf_load_time()) IS NOT TRUE THEN
     lines := COALESCE(({disk}), CASE WHEN loaded->>'run' = run THEN loaded->'lines' END);
-    loaded := jsonb_strip_nulls(jsonb_build_object('run', run, 'at', pg_conf_load_time(), 'lines', lines));
+    loaded := jsonb_strip_nulls(jsonb_build_object('run', run, 'at', pg_conf_load_time(), 'lines', lines,
+      'defaults', (SELECT md5(string_agg(setting, ',' ORDER BY lower(name))) FROM pg_show_all_file_settings()
+        WHERE applied AND lower(name) IN ('search_path', 'client_encoding', 'scram_iterations'))));
   END IF;
   lines := COALESCE(loaded->'lines', ({disk}));
   RETURN QUERY WITH pooled AS MATERIALIZED ({users})

@@ -227,7 +227,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     }
     // Nothing tells when a router changes: it is asked with a spot check, at most once a second.
     const auto second = std::chrono::floor<std::chrono::seconds>(spot_checked_at_.time_since_epoch()).count();
-    if (looks_at_routers() && trials.routers.is_due(own + std::to_string(second), steady_now()))
+    if ((looks_at_routers() || trials.is_primary) && trials.routers.is_due(own + std::to_string(second), steady_now()))
       begin({trials_, &trials.routers}, own + std::to_string(second),
             look_at_routers(*site_, cluster_, trials.is_primary));
     auto before = std::exchange(trials.logins, {});
@@ -262,7 +262,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     report.add(trials_->commits, kChecksOfCommits);
     report.add(trials_->inventory, kChecksOfInventory);
     report.mention(kChecksOfRouters);
-    if (looks_at_routers()) report.add(trials_->routers, kChecksOfRouters);
+    report.add(trials_->routers, std::span(kChecksOfRouters).first(looks_at_routers() ? kChecksOfRouters.size() : 0));
     report.mention(kChecksOfLogins);
     if (!trials_->has_spot_checked()) report.add(Trial(), kChecksOfLogins);
     for (const auto& [name, trial] : trials_->logins)

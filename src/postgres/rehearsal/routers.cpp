@@ -3,46 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/co_spawn.hpp>
 
 #include "model/admission.hpp"
 #include "model/import_route.hpp"
 #include "model/router_access.hpp"
 #include "model/secrets.hpp"
+#include "postgres/logins/hba_in_force.hpp"
 #include "postgres/rehearsal/router_looks.hpp"
 
 namespace matriarch::postgres {
 namespace {
 
-// One row for each line of pg_hba, with what that includes. All rows begin alike: TLS, and the guard of pools.
-constexpr const char* kAccessQuery = R"(SET LOCAL lock_timeout = 50;
-SELECT current_setting('ssl'), current_setting('matriarch.pools_guarded', true),
-  concat_ws(' ', type, (SELECT string_agg(regexp_replace(w, '^(.*[\s,#].*)$', '"\1"'), ',') FROM unnest(database) w),
-    (SELECT string_agg(regexp_replace(w, '^(.*[\s,#].*)$', '"\1"'), ',') FROM unnest(user_name) w), address, netmask, auth_method,
-    (SELECT string_agg(regexp_replace(w, '^(?!clientcert|clientname)(\w+=).*', '\1'), ' ') FROM unnest(options) w
-     WHERE w NOT LIKE 'ldapscope=%'))
-FROM pg_hba_file_rules() WITH ORDINALITY WHERE error IS NULL ORDER BY ordinality)";
-
 constexpr std::array kChecksOfAccess{"router_trusted", "router_shut_out", "router_bypasses_hba", "pool_unguarded"};
-
-struct ServerAccess {
-  bool takes_tls = false, guards_pools = false;
-  std::vector<model::HbaRule> rules;
-};
-
-ServerAccess read_access(const Rows& rows, int version) {
-  if (rows.empty()) return {};
-  model::HbaLines lines;
-  for (const Row& row : rows) lines.push_back(row[2].value_or(""));
-  auto rules = model::parse_hba(lines, version);
-  for (model::HbaRule& rule : rules) {  // the view has a mask, where people write its length
-    if (rule.network && rule.fields.size() > 5)
-      boost::replace_first(rule.text, fmt::format("{} {}", rule.host.text, rule.fields[4].front().text),
-                           fmt::format("{}/{}", rule.host.text, rule.network->size() - 1));
-  }
-  return {rows[0][0] == "on", rows[0][1] == "on", std::move(rules)};
-}
 
 std::set<std::string> users_of_members(const model::PostgresSettings& settings) {
   std::set<std::string> users{settings.replication.username, settings.rewind.value_or(settings.replication).username};
@@ -50,23 +23,28 @@ std::set<std::string> users_of_members(const model::PostgresSettings& settings) 
   return users;
 }
 
-void judge_access(const ServerAccess& server, const model::Router& router, const model::Settings& settings,
-                  Probed& probed) {
+// Rules that are not in force yet are judged too: the next reload applies them.
+void judge_access(const ServerHba& server, const std::vector<model::HbaRule>& rules, const model::Router& router,
+                  const model::Settings& settings, Probed& probed) {
   using Kind = ProbeFinding::Kind;
+  if (!server.doubt.empty() && router.kind != model::RouterKind::kDirect) {
+    probed.excuse("router_bypasses_hba", fmt::format("cannot tell whether {} applies the pg_hba that is in force: {}",
+                                                     router.title(), server.doubt));
+  }
   const model::RouterAccess access(router, settings.name.text, server.takes_tls, users_of_members(settings.postgresql));
-  for (const model::TrustingLine& line : access.trusting_lines(server.rules)) {
+  for (const model::TrustingLine& line : access.trusting_lines(rules)) {
     probed.findings["router_trusted"].push_back(
         {.says = fmt::format("{} the address of {} by '{}': {}", line.is_certain ? "trusts" : "may trust",
                              router.title(), line.rule.text, access.danger()),
          .kind = line.is_certain ? Kind::kFailed : Kind::kExcused});
   }
   const auto again = router.route_again();
-  if (const auto bypasses = access.bypasses(server.rules); !bypasses.empty()) {
+  if (const auto bypasses = access.bypasses(rules); !bypasses.empty()) {
     probed.fail("router_bypasses_hba",
                 fmt::format("keeps out whom {} lets in: {}", router.title(), model::first_few(bypasses)),
                 router.follows_hba() ? model::NextStep() : again);
   }
-  for (const std::string& line : access.widened_lines(server.rules)) {
+  for (const std::string& line : access.widened_lines(rules)) {
     probed.fail("router_shut_out",
                 fmt::format("has '{}'. {} cannot know those addresses, and applies it to all other hosts",
                             model::without_secrets(line), router.title()),
@@ -77,7 +55,7 @@ void judge_access(const ServerAccess& server, const model::Router& router, const
     probed.fail("pool_unguarded",
                 fmt::format("runs without the library that guards the transaction pool of {}", router.title()));
   }
-  const model::HbaVerdict login = access.own_login(server.rules);
+  const model::HbaVerdict login = access.own_login(rules);
   if (login.kind != model::HbaVerdict::kRefused) return;
   probed.fail("router_shut_out",
               fmt::format("keeps {} from reading the users: {}", router.title(), model::without_secrets(login.why)),
@@ -146,17 +124,18 @@ asio::awaitable<Probed> look_at_routers(Site& site, std::shared_ptr<const model:
   const auto settings = site.settings;
   Probed probed;
   const std::string access_stamp = site.board.now().access_stamp;
-  const auto rows = co_await site.session.query(kAccessQuery, site.tool_deadline());
-  const ServerAccess server = read_access(rows.value_or(Rows()), site.version());
+  const auto server = co_await read_server_hba(site);
+  const auto rules = model::parse_hba(server ? server->lines : model::HbaLines(), site.version());
+  if (is_primary && server && server->doubt.empty())
+    probed.inventory.proxy_hba =
+        model::ProxyHba{access_stamp, model::lines_for_proxy(rules, users_of_members(settings->postgresql))};
+  if (!has_routers(*settings)) co_return probed;
   for (const model::Router& router : model::routers_in(settings->dynamic.document)) {
-    if (rows) judge_access(server, router, *settings, probed);
+    if (server) judge_access(*server, rules, router, *settings, probed);
   }
-  if (!rows) probed.could_not_ask(kChecksOfAccess, rows.error().what);
+  if (!server) probed.could_not_ask(kChecksOfAccess, server.error().what);
   const std::vector<model::Router> routers = routers_to_ask(*settings, probed);
   if (!is_primary) co_return probed;
-  if (rows)
-    probed.inventory.proxy_hba =
-        model::ProxyHba{access_stamp, model::lines_for_proxy(server.rules, users_of_members(settings->postgresql))};
   if (model::import_route_in(settings->dynamic.document).is_closed) {
     probed.findings["router_astray"].push_back({.says = "is closed by an import, so the routers lead to its other side",
                                                 .kind = ProbeFinding::Kind::kExcused});
