@@ -18,6 +18,8 @@ class SqlSession {
   using Answer = std::expected<std::vector<std::map<std::string, std::string>>, std::string>;  // rows, by column
   virtual ~SqlSession() = default;
   virtual boost::asio::awaitable<Answer> ask(std::string sql, std::chrono::milliseconds limit) = 0;
+  // The value of a setting as the other side last reported it (ParameterStatus). Empty: it has not.
+  virtual std::string reported(const std::string& setting) const = 0;
 };
 using OpenSession = std::function<std::unique_ptr<SqlSession>(std::map<std::string, std::string> conninfo)>;
 

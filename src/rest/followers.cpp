@@ -16,7 +16,7 @@ void Followers::heard(std::string_view router, std::string_view users, const mod
                       model::Instant now) {
   follow_list(dynamic, now);
   if (const auto listed = last_words_.find(router); listed != last_words_.end())
-    listed->second = {now, users == "stale", users == "closed"};
+    listed->second = {now, std::string(users.substr(0, 16))};
 }
 
 boost::json::array Followers::probe(const model::DynamicSettings& dynamic, model::Instant now) {
@@ -29,13 +29,21 @@ boost::json::array Followers::probe(const model::DynamicSettings& dynamic, model
     if (now >= word.at + kLongestSilence) {
       findings.push_back(boost::json::object{
           {"says", fmt::format("does not hear from the follower of {}, which may miss the next primary", router)}});
-    } else if (word.lacks_users) {
+    } else if (word.state == "stale") {
       findings.push_back(boost::json::object{
           {"says",
            fmt::format("hears that {} cannot read the users and pg_hba, or cannot apply them: it learns of no change",
                        router)},
           {"next", listed.route_again().text() + "; if that changes nothing: journalctl -u 'matriarch-*'"}});
-    } else if (word.lacks_addresses) {
+    } else if (word.state == "misinforms") {
+      findings.push_back(boost::json::object{
+          {"says", fmt::format("hears that {} gives new clients outdated settings of the server", router)},
+          {"next", "on the router's host: journalctl -u 'matriarch-*'        (it names the settings)"}});
+    } else if (word.state == "unverified" && listed.is_pooler()) {
+      findings.push_back(boost::json::object{{"says", fmt::format("has not yet heard of a login through {}", router)},
+                                             {"unknown", true},
+                                             {"excused", true}});
+    } else if (word.state == "closed") {
       findings.push_back(boost::json::object{
           {"says", fmt::format("hears that {} cannot resolve a name in pg_hba, and applies its line to all other hosts",
                                router)},

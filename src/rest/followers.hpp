@@ -1,6 +1,7 @@
 // Whether each listed router still has a follower, the process that points it at the primary. A follower asks every
-// member for /cluster?router=NAME. That of a PgBouncer adds `users=fresh`, or `users=stale` while it cannot read the
-// users.
+// member for /cluster?router=NAME, and adds its state as `users`: "fresh"; "stale" while it cannot read or apply the
+// users and pg_hba; "closed" while it cannot resolve a name in pg_hba; for PgBouncer, "unverified" until a login has
+// shown the server's present settings, and "misinforms" while logins keep showing others.
 #pragma once
 
 #include <boost/json/array.hpp>
@@ -25,7 +26,7 @@ class Followers {
 
   struct LastWord {
     model::Instant at;
-    bool lacks_users = false, lacks_addresses = false;
+    std::string state = "unverified";
   };
   std::map<std::string, LastWord, std::less<>> last_words_;
 };

@@ -19,18 +19,20 @@ std::vector<model::Network> networks_in(const auto& texts) {
 
 }  // namespace
 
-AdmittedClients::AdmittedClients(Client& client, const std::string& memory, std::vector<model::Network> named,
-                                 bool only_own_host)
-    : memory_(memory, 0600),
-      addresses_(client, std::chrono::seconds(10)),
-      named_(std::move(named)),
-      only_own_host_(only_own_host),
-      lines_(model::field_at<model::HbaLines>(model::read_json_object(memory_.text()), "lines")) {}
+AdmittedClients::AdmittedClients(Client& client, const std::optional<std::string>& memory,
+                                 std::vector<model::Network> named, bool only_own_host)
+    : addresses_(client, std::chrono::seconds(10)), named_(std::move(named)), only_own_host_(only_own_host) {
+  const std::string kept = memory ? memory_.emplace(*memory, 0600).text() : "";
+  knows_lines_ = !kept.empty();
+  lines_ = model::field_at<model::HbaLines>(model::read_json_object(kept), "lines");
+}
 
 model::Result<void> AdmittedClients::take(const model::HbaLines& lines) {
   if (lines != lines_) due_ = {};
   lines_ = lines;
-  return memory_.update(model::write_json(boost::json::object{{"lines", boost::json::value_from(lines)}}));
+  knows_lines_ = true;
+  if (!memory_) return {};
+  return memory_->update(model::write_json(boost::json::object{{"lines", boost::json::value_from(lines)}}));
 }
 
 const model::Admission& AdmittedClients::now(const RoutedCluster& cluster) {

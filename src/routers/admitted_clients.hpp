@@ -7,21 +7,27 @@
 
 namespace matriarch::routers {
 
+inline constexpr std::string_view kHbaIsUnknown =
+    "pg_hba is not known, so HAProxy would admit no other host. The primary must run this version of "
+    "Matriarch, and have reloaded since pg_hba.conf last changed. Or name the clients with --clients NETWORK";
+
 class AdmittedClients {
  public:
-  // `memory`: a file that keeps the lines for the next start. `named`: networks that an operator admits.
-  AdmittedClients(Client& client, const std::string& memory, std::vector<model::Network> named, bool only_own_host);
+  // `memory`: a file that keeps the lines for the next start, if any. `named`: networks that an operator admits.
+  AdmittedClients(Client& client, const std::optional<std::string>& memory, std::vector<model::Network> named,
+                  bool only_own_host);
 
   // As long as no lines are known, only this host and the named networks get in.
-  bool knows_lines() const { return !memory_.text().empty() || !lines_.empty(); }
+  bool knows_lines() const { return knows_lines_; }
   model::Result<void> take(const model::HbaLines& lines);
   const model::Admission& now(const RoutedCluster& cluster);
 
  private:
-  KeptFile memory_;
+  std::optional<KeptFile> memory_;
   Addresses addresses_;
   std::vector<model::Network> named_;
   bool only_own_host_;
+  bool knows_lines_ = false;
   model::HbaLines lines_;
   model::Admission admission_;
   std::chrono::steady_clock::time_point due_;

@@ -1,10 +1,15 @@
 #include "routers/cluster_monitor.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <boost/algorithm/string/case_conv.hpp>
+#include <set>
 
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/rehearsal.hpp"
+#include "node_files/passwords.hpp"
 
 namespace matriarch::routers {
 namespace {
@@ -19,6 +24,21 @@ constexpr int kMissesOfSilence = 2;
 
 bool says_yes(const CallResult& answer) {
   return answer && answer->status == 200;
+}
+
+constexpr std::string_view kStandbyLeader = "standby_leader";
+
+// Of the shared parameters that a server reports at a login. Empty: none is set.
+std::string mark_of_reported_parameters(const boost::json::object& dynamic) {
+  static const std::set<std::string> kReported{
+      "client_encoding",  "datestyle",   "default_transaction_read_only", "intervalstyle",
+      "scram_iterations", "search_path", "standard_conforming_strings",   "timezone"};
+  std::string values;
+  for (const auto& [name, value] : model::object_at(model::object_at(dynamic, "postgresql"), "parameters")) {
+    if (kReported.contains(boost::to_lower_copy(std::string(name))))
+      values += fmt::format("{}={} ", std::string(name), model::write_json(value));
+  }
+  return values.empty() ? "" : node_files::mark_of(values);
 }
 
 }  // namespace
@@ -96,24 +116,47 @@ std::optional<boost::json::object> ClusterMonitor::configuration_of_primary() {
 bool ClusterMonitor::primary_stays() {
   const auto member = std::ranges::find(known_.members, primary_, &RoutedMember::postgres);
   if (member == known_.members.end() || missed_since_) return false;
-  if (says_yes(ask(*member, "primary"))) return true;
+  const CallResult answer = ask(*member, "primary");
+  note_state_of_primary(answer);
+  if (says_yes(answer)) return true;
   missed_since_ = std::chrono::steady_clock::now();
   return false;
+}
+
+// Each promotion starts a timeline, so no time as a standby goes unnoticed, however short it was.
+void ClusterMonitor::note_state_of_primary(const CallResult& answer) {
+  const boost::json::object node = model::read_json_object(answer ? answer->body : "");
+  const auto timeline = model::field_at<std::int64_t>(node, "timeline");
+  const auto version = model::field_at<std::int64_t>(node, "server_version");
+  if (says_yes(answer) && timeline > 0 && version > 0)
+    state_of_primary_ = fmt::format("timeline {}, version {}", timeline, version);
+  if (model::text_at(node, "role") == kStandbyLeader) state_of_primary_ = kStandbyLeader;
+}
+
+std::string ClusterMonitor::epoch() const {
+  return state_of_primary_ + (mark_of_defaults_.empty() ? "" : ", settings " + mark_of_defaults_);
+}
+
+std::optional<PgbouncerTargets> ClusterMonitor::demoted_primary() const {
+  if (!primary_ || state_of_primary_ != kStandbyLeader) return std::nullopt;
+  return PgbouncerTargets{*primary_, {}, epoch()};
 }
 
 void ClusterMonitor::refresh(const std::string& users) {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_refresh_ || successor_is_due()) return;
   next_refresh_ = now + kBetweenRefreshes;
-  const auto answers = ask_everybody(
-      router_.empty() ? "cluster" : "cluster?router=" + router_ + (users.empty() ? "" : "&users=" + users));
+  const auto answers = ask_everybody("cluster?router=" + router_ + (users.empty() ? "" : "&users=" + users));
   for (std::size_t i = 0; i < answers.size(); ++i) {
     if (!says_yes(answers[i])) continue;
     auto found = read_members(answers[i]->body, "GET /cluster");
     if (!found || found->scope != known_.scope || found->members.empty()) continue;
-    access_stamp_ = model::text_at(model::read_json_object(answers[i]->body), "access_stamp");
+    const std::string stamp = model::text_at(model::read_json_object(answers[i]->body), "access_stamp");
     const auto dynamic = object_if_ok(ask(known_.members[i], "config"));
     if (dynamic) import_route_ = model::import_route_in(*dynamic);
+    // The parameters count only when the primary has reloaded, which changes the stamp.
+    if (dynamic && std::exchange(access_stamp_, stamp) != stamp)
+      mark_of_defaults_ = mark_of_reported_parameters(*dynamic);
     found->takeover_after = dynamic ? takeover_after_in(*dynamic) : known_.takeover_after;
     return update_members(*found);
   }
@@ -134,11 +177,15 @@ void ClusterMonitor::update_members(const RoutedCluster& found) {
 }
 
 std::optional<PgbouncerTargets> ClusterMonitor::targets(const std::optional<std::string>& lag) {
-  if (primary_stays() && !lag) return PgbouncerTargets{primary_.value_or(model::HostPort()), {}};
+  if (primary_stays() && !lag) return PgbouncerTargets{primary_.value_or(model::HostPort()), {}, epoch()};
   const auto writing = ask_everybody("primary");
-  if (std::ranges::count_if(writing, says_yes) != 1) return std::nullopt;
+  const auto writers = std::ranges::count_if(writing, says_yes);
+  for (std::size_t i = 0; i < writing.size(); ++i) {
+    if (writers == 1 ? says_yes(writing[i]) : known_.members[i].postgres == primary_) note_state_of_primary(writing[i]);
+  }
+  if (writers != 1) return std::nullopt;
   const auto reading = lag ? ask_everybody("replica?lag=" + *lag) : std::vector<CallResult>();
-  PgbouncerTargets found;
+  PgbouncerTargets found{.epoch = epoch()};
   for (std::size_t i = 0; i < known_.members.size(); ++i) {
     if (says_yes(writing[i])) found.primary = known_.members[i].postgres;
     if (lag && says_yes(reading[i])) found.standbys.push_back(known_.members[i].postgres);

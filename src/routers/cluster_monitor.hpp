@@ -27,11 +27,13 @@ class ClusterMonitor {
   // The dynamic configuration now. Nothing: no primary answers.
   std::optional<boost::json::object> configuration_of_primary();
   // Asks for the members, every two seconds at most. The last known ones stay if nobody answers.
-  // `users`: they are told whether the router's users and pg_hba are "fresh", "stale" or "closed".
+  // `users`: they are told the router's state (rest/followers.hpp).
   void refresh(const std::string& users = {});
   // Who takes writes; with a limit of the lag, also who is fit to be read from. Nothing: nobody says that it is the
   // primary, or more than one does.
   std::optional<PgbouncerTargets> targets(const std::optional<std::string>& lag);
+  // The last primary, if its cluster has become a standby cluster. PgBouncer still leads there, and must tell so.
+  std::optional<PgbouncerTargets> demoted_primary() const;
   // The last that targets() has found, and whether it still says so.
   const std::optional<model::HostPort>& primary() const { return primary_; }
   bool has_primary() const { return primary_ && !missed_since_; }
@@ -50,6 +52,8 @@ class ClusterMonitor {
   std::vector<CallResult> ask_everybody(const std::string& endpoint);
   CallResult ask(const RoutedMember& member, const std::string& endpoint, model::Milliseconds limit = kAnswerLimit);
   bool primary_stays();
+  void note_state_of_primary(const CallResult& answer);
+  std::string epoch() const;
   void update_members(const RoutedCluster& found);
 
   using Moment = std::chrono::steady_clock::time_point;
@@ -64,6 +68,7 @@ class ClusterMonitor {
   std::optional<model::HostPort> primary_;
   std::optional<model::HbaLines> proxy_hba_;
   std::string access_stamp_, stamp_of_proxy_hba_;
+  std::string state_of_primary_, mark_of_defaults_;  // the parts of PgbouncerTargets::epoch
   Moment next_hba_;
   std::optional<Moment> missed_since_;  // the primary
 };

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,8 @@ bool is_lag(const std::string& text);
 struct PgbouncerTargets {
   model::HostPort primary;
   std::vector<model::HostPort> standbys;  // for reading; none: the primary
+  // It changes with what the primary reports at a login. PgBouncer remembers that until a database's line changes.
+  std::string epoch = {};
 };
 // What it does with each connection to the server.
 struct PoolerDuties {
@@ -58,8 +61,9 @@ inline constexpr std::string_view kLoginsDatabase = "matriarch_logins";
 bool is_pgbouncer_name(std::string_view name);
 std::string pgbouncer_file(const std::string& scope, const PgbouncerTargets& targets, const PgbouncerOptions& options);
 // Its auth_hba_file. `role` logs in by the Unix socket, and the members reach the console as `console_user`.
+// `md5_users`: those whose password is stored as an MD5 hash.
 std::string pgbouncer_hba(const std::vector<model::AdmissionRule>& rules, const std::string& role,
-                          const std::string& console_user);
+                          const std::string& console_user, const std::set<std::string>& md5_users = {});
 
 // `haproxy`: the port of the primary there; the next one is for reading. `ca_file`: as for PgBouncer.
 std::string pgpool_file(const std::string& scope, const model::HostPort& haproxy, std::uint16_t port,

@@ -6,15 +6,22 @@
 
 #include "model/json_codec.hpp"
 #include "model/json_text.hpp"
+#include "node_files/node_file.hpp"
+#include "routers/files.hpp"
 
 namespace matriarch::routers {
 
 using namespace std::chrono_literals;
 
 FollowedPooler::FollowedPooler(Client& client, const Following& what, Applied& applied)
-    : what_(what), console_(client, what.console.value_or(""), what.port), own_(own_logins_in(what.own_users)) {
+    : what_(what),
+      console_(client, what.console.value_or(""), what.port),
+      own_(own_logins_in(what.own_users)),
+      auth_file_(what.users.and_then(text_of_file).value_or(""), must(node_files::make_password())) {
   if (what.users) {
-    watch_.emplace(client, session_for_users(client, what.console.value_or(""), what.port, own_.role));
+    watch_.emplace(client, [&client, &what, role = own_.role] {
+      return session_for_users(client, what.console.value_or(""), what.port, role);
+    });
     memory_file_.emplace(*what.users + ".json", 0600);
     memory_ = model::decode<PoolerMemory>(model::read_json_object(memory_file_->text()));
     applied.roles = memory_.roles;
@@ -43,22 +50,26 @@ model::Result<void> FollowedPooler::learn_state(bool has_primary, Wanted& wanted
 }
 
 // While the server cannot be asked, the last users stay.
-model::Result<void> FollowedPooler::learn_users(Wanted& wanted) {
-  if (!watch_ || !what_.users) return {};
-  const auto file_with = [&](const std::string& database_lines) {
+model::Result<void> FollowedPooler::learn_users(Wanted& wanted, const Applied& applied) {
+  if (!watch_) return {};
+  const auto now = std::chrono::steady_clock::now();
+  const auto present_file = [&] {
     OwnLogins own = own_;
     if (!memory_.console_verifier.empty()) own.console.password = memory_.console_verifier;
-    return users_file(database_lines, own);
+    return auth_file_.text(own);
   };
-  if (!wanted.files.users) wanted.files.users = file_with(database_lines_in(text_of_file(*what_.users).value_or("")));
+  if (!wanted.files.users) wanted.files.users = present_file();
   if (const auto& users = watch_->known(); users && std::exchange(stamp_, users->stamp) != users->stamp) {
+    if (applied.loaded_users == wanted.files.users) auth_file_.note_loaded(now);
+    auth_file_.take(users->passwords, now);
     memory_.console_verifier = users->console.name == own_.console.name ? users->console.password : "";
     memory_.has_transaction_pool = users->has_transaction_pool;
-    wanted.files.users = file_with(users->lines);
+    wanted.files.users = present_file();
     wanted.access = users->access;
     memory_.connections = users->connections;
     memory_.has_seen_guard = memory_.has_seen_guard || users->guards_pools;
   }
+  if (wanted.access) wanted.access->defaults = watch_->stamp_of_defaults();
   if (!lacks_users()) return {};
   return std::unexpected("the users cannot be read: " + (watch_->failure().empty() ? "no answer" : watch_->failure()));
 }
@@ -90,6 +101,23 @@ std::optional<model::HbaLines> FollowedPooler::hba() const {
 
 bool FollowedPooler::lacks_users() const {
   return watch_ && watch_->unanswered_for() > 10s;
+}
+
+model::Result<bool> FollowedPooler::greets_as_server() const {
+  if (!watch_) return false;
+  if (const std::string fault = watch_->lasting_fault_of_greeting(); !fault.empty())
+    return std::unexpected("PgBouncer gives new clients outdated settings, also after RECONNECT: " + fault);
+  return watch_->has_verified_greeting();
+}
+
+std::string FollowedPooler::hba_file(const std::vector<model::AdmissionRule>& rules) const {
+  return pgbouncer_hba(rules, own_.role.name, own_.console.name, auth_file_.md5_users());
+}
+
+model::Result<void> FollowedPooler::renew_connections(const std::string& command) {
+  auto told = console_.tell(command);
+  if (told && watch_) watch_->log_in_again();
+  return told;
 }
 
 // After a mistake in its configuration PgBouncer reads no users, and 1.18 answers RELOAD as if it had. So each file

@@ -30,19 +30,22 @@ class FollowedPooler {
   bool runs() const { return console_.runs(); }
   // Notes what PgBouncer and the server have told since the last time.
   model::Result<void> learn_state(bool has_primary, Wanted& wanted, Applied& applied);
-  model::Result<void> learn_users(Wanted& wanted);
+  model::Result<void> learn_users(Wanted& wanted, const Applied& applied);
   model::Result<void> remember(const Applied& applied);
 
   PoolerDuties duties() const;
-  const OwnLogins& own_logins() const { return own_; }
+  std::string hba_file(const std::vector<model::AdmissionRule>& rules) const;
   // Nothing until the server has told them.
   std::optional<model::HbaLines> hba() const;
   bool reads_users() const { return watch_.has_value(); }
   bool lacks_users() const;
+  // Whether a login has shown that new clients get the server's present settings. The error: they keep getting others.
+  model::Result<bool> greets_as_server() const;
 
   // These are steps of the plan.
   model::Result<void> write_users(const std::string& text);
   model::Result<void> see_users_loaded();
+  model::Result<void> renew_connections(const std::string& command);  // RECONNECT or RELOAD
   PoolerConsole& console() { return console_; }
 
  private:
@@ -50,6 +53,7 @@ class FollowedPooler {
   PoolerConsole console_;
   OwnLogins own_;
   std::optional<UsersWatch> watch_;
+  AuthFile auth_file_;
   std::optional<KeptFile> memory_file_;
   PoolerMemory memory_;
   bool has_seen_state_ = false;

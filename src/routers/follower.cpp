@@ -84,7 +84,10 @@ class Follower {
     const bool reads_users = pooler_ && pooler_->reads_users();
     if (!reads_users && !clients_) return "";
     if (steady_now() > was_true_at_ + kLongestLag || (pooler_ && pooler_->lacks_users())) return "stale";
-    return is_closed_by_name_ ? "closed" : "fresh";
+    const auto greets_as_server = reads_users ? pooler_->greets_as_server() : true;
+    if (!greets_as_server) return "misinforms";
+    if (is_closed_by_name_) return "closed";
+    return *greets_as_server ? "fresh" : "unverified";
   }
 
   void learn() {
@@ -102,7 +105,8 @@ class Follower {
                              .resets_transactions = what_.pool == model::PoolMode::kTransaction}};
     if (pooler_) {
       if (!monitor.successor_is_due()) note("state", pooler_->learn_state(monitor.has_primary(), wanted_, applied_));
-      note("users", pooler_->learn_users(wanted_));
+      note("users", pooler_->learn_users(wanted_, applied_));
+      note("greeting", pooler_->greets_as_server().transform([](bool) {}));
       learnt.duties = pooler_->duties();
     }
     if (clients_ && !learn_admission(monitor, learnt)) return;
@@ -123,11 +127,12 @@ class Follower {
     const bool can_learn = !pooler_ || pooler_->runs();
     if (!clients_->knows_lines() && can_learn && !wanted_.files.config && steady_now() < began_at_ + kForFirstLines)
       return false;
+    // The file of a router that you manage is not replaced by one that would turn all other hosts away.
+    if (!clients_->knows_lines() && !what_.is_listed && what_.clients.empty() && !what_.is_only_for_its_host)
+      return note("pg_hba", std::unexpected(std::string(kHbaIsUnknown)));
     const model::Admission& admission = clients_->now(monitor.cluster());
     learnt.admission = admission.rules;
-    if (pooler_)
-      wanted_.files.hba =
-          pgbouncer_hba(admission.rules, pooler_->own_logins().role.name, pooler_->own_logins().console.name);
+    if (pooler_) wanted_.files.hba = pooler_->hba_file(admission.rules);
     is_closed_by_name_ = !admission.widened.empty() && what_.clients.empty();
     model::Result<void> resolved;
     if (!admission.widened.empty()) {
@@ -178,7 +183,7 @@ class Follower {
     const auto after_logins = [&](const char* command) {
       const bool is_urgent = wanted_.primary != applied_.only_at;  // logins at a lost primary never end
       return (is_urgent ? model::Result<void>() : console.await_logins()).and_then([&] {
-        return console.tell(command);
+        return pooler.renew_connections(command);
       });
     };
     switch (order.step) {

@@ -10,9 +10,10 @@ bool differs(const auto& wanted, const auto& applied) {
 }
 
 // The server judges only a new connection, and PgBouncer gives its old ones to new clients. At another run of a
-// server all connections are new anyway, and a role that is only added has none.
+// server all connections are new anyway, and a role that is only added has none. But PgBouncer greets new
+// clients with the settings that its first connection reported, also those of an earlier run.
 bool needs_new_connections(const Access& wanted, const std::optional<Access>& before) {
-  if (!before) return true;
+  if (!before || wanted.defaults != before->defaults) return true;
   const auto has_changed = [&](const auto& role) {
     const auto now = wanted.roles.find(role.first);
     return now == wanted.roles.end() || now->second != role.second;

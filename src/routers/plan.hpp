@@ -31,6 +31,7 @@ struct Access {
   std::string run;    // of that server
   std::string stamp;  // of its pg_hba, databases, memberships and settings
   Roles roles;
+  std::string defaults = {};  // a stamp of the settings that it reports at a login
   bool operator==(const Access&) const = default;
 };
 

@@ -1,10 +1,10 @@
 #include "routers/pooler_users.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/algorithm/hex.hpp>
-#include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -14,6 +14,7 @@
 #include "model/pooler_tables.hpp"
 #include "model/routers.hpp"
 #include "net/blocking.hpp"
+#include "routers/greeting.hpp"
 
 namespace matriarch::routers {
 
@@ -21,6 +22,12 @@ struct UsersWatch::State {
   std::optional<ServerUsers> known = {};
   std::string failure = {};
   std::chrono::steady_clock::time_point answered_at = std::chrono::steady_clock::now();
+  ReportedSettings defaults = {};
+  std::chrono::steady_clock::time_point login_due = {};
+  std::optional<std::chrono::steady_clock::time_point> verified_at = {};
+  std::string outdated = {};  // in the last greeting
+  int outdated_in_a_row = 0;
+  int outdated_spells = 0;  // each asks for one RECONNECT
 };
 
 namespace {
@@ -30,8 +37,8 @@ using namespace std::chrono_literals;
 // PostgreSQL tells nobody of a changed role.
 constexpr auto kBetweenQuestions = 200ms, kAfterRefusal = 2000ms;
 constexpr auto kLongestQuestion = 60s;  // it waits through a pause: each that is given up would keep a slot
-// Of two lines for one name the later counts, so no role of the database can take the place of these.
-constexpr std::string_view kOwnFollow = "; PgBouncer's own\n";
+// A pause of a session pool waits for the agent's session, so that ends when no new login is answered.
+constexpr auto kBetweenLogins = 5000ms, kLongestSecondLogin = 2000ms;
 
 // matriarch.users() gives no row while the stamp is unchanged. That of version 0.4.0 lacks the column `facts`, so all
 // that anybody may read is asked here.
@@ -53,7 +60,7 @@ ServerUsers users_in(const model::ConsoleTable& rows) {
   for (const model::ConsoleRow& row : rows) {
     const std::string name = cell_of(row, "usename"), told = cell_of(row, "passwd");
     if (!name.empty()) {
-      users.lines += line_of_users(name, told);
+      users.passwords[name] = told;
       users.access.roles[name] = {cell_of(row, "oid"), cell_of(row, "digest"), cell_of(row, "rolconnlimit")};
       continue;
     }
@@ -65,6 +72,7 @@ ServerUsers users_in(const model::ConsoleTable& rows) {
     if (facts.contains("catalogs"))
       users.access.stamp = model::text_at(facts, "catalogs") + model::text_at(facts, "rules");
     if (facts.contains("loaded")) users.loaded = boost::json::serialize(facts.at("loaded"));
+    users.access.defaults = model::text_at(model::object_at(facts, "loaded"), "defaults");
     if (facts.contains("hba")) users.hba = model::field_at<model::HbaLines>(facts, "hba");
     users.console = {model::text_at(facts, "console_user"), model::text_at(facts, "console_verifier")};
   }
@@ -88,50 +96,57 @@ boost::asio::awaitable<bool> ask_for_users(ports::SqlSession& session, UsersWatc
   co_return rows.has_value();
 }
 
-boost::asio::awaitable<void> keep_asking(std::unique_ptr<ports::SqlSession> session,
-                                         std::shared_ptr<UsersWatch::State> state) {
+// A reload changes the stamp of the users, and may have changed the defaults.
+boost::asio::awaitable<bool> ask_for_changes(ports::SqlSession& session, UsersWatch::State& state) {
+  const std::string before = state.known ? state.known->stamp : "";
+  if (!co_await ask_for_users(session, state, kLongestQuestion)) co_return false;
+  if (!state.known || state.known->stamp == before) co_return true;
+  auto defaults = co_await ask_for_defaults(session, kLongestQuestion);
+  if (defaults) state.defaults = std::move(*defaults);
+  co_return defaults.has_value();
+}
+
+void note_greeting(std::string outdated, UsersWatch::State& state) {
+  state.outdated_in_a_row = outdated.empty() ? 0 : state.outdated_in_a_row + 1;
+  if (state.outdated_in_a_row == 1) ++state.outdated_spells;
+  state.verified_at = outdated.empty() ? std::optional(std::chrono::steady_clock::now()) : std::nullopt;
+  state.outdated = std::move(outdated);
+}
+
+// The present session stays if the login is refused: a PgBouncer that is full would not give its place back.
+boost::asio::awaitable<void> log_in_anew(std::unique_ptr<ports::SqlSession> next,
+                                         std::unique_ptr<ports::SqlSession>& session, UsersWatch::State& state) {
+  const auto began = std::chrono::steady_clock::now();
+  const std::chrono::milliseconds limit = session ? kLongestSecondLogin : kLongestQuestion;
+  state.login_due = began + kBetweenLogins;
+  auto defaults = co_await ask_for_defaults(*next, limit);
+  if (!defaults) {
+    state.failure = defaults.error();
+    if (std::chrono::steady_clock::now() >= began + limit) session.reset();
+    co_return;
+  }
+  note_greeting(outdated_in_greeting(*next, *defaults), state);
+  state.defaults = std::move(*defaults);
+  session = std::move(next);
+}
+
+boost::asio::awaitable<void> keep_asking(UsersWatch::OpenSession open, std::shared_ptr<UsersWatch::State> state) {
   boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor);
-  for (;;) {
-    const bool is_answered = co_await ask_for_users(*session, *state, kLongestQuestion);
+  for (std::unique_ptr<ports::SqlSession> session;;) {
+    if (!session || std::chrono::steady_clock::now() >= state->login_due) co_await log_in_anew(open(), session, *state);
+    bool is_answered = false;
+    if (session) is_answered = co_await ask_for_changes(*session, *state);
     const auto now = std::chrono::steady_clock::now();
-    if (is_answered) state->answered_at = now;
+    if (is_answered)
+      state->answered_at = now;
+    else
+      session.reset();
     timer.expires_after(now > state->answered_at + 10s ? kAfterRefusal : kBetweenQuestions);
     co_await timer.async_wait(boost::asio::use_awaitable);
   }
 }
 
 }  // namespace
-
-std::string line_of_users(const std::string& name, const std::string& password) {
-  // Any user can store a longer hash, and PgBouncer stops reading at a line that is too long for it.
-  constexpr std::size_t kLongestSecret = 450;
-  if (name.empty() || password.size() > kLongestSecret ||
-      std::ranges::any_of(name + password, [](unsigned char c) { return c < 0x20; }))
-    return {};
-  return fmt::format("\"{}\" \"{}\"\n", boost::replace_all_copy(name, "\"", "\"\""),
-                     boost::replace_all_copy(password, "\"", "\"\""));
-}
-
-// The file quotes as pg_hba.conf does.
-OwnLogins own_logins_in(const std::string& lines) {
-  OwnLogins own;
-  for (const model::HbaRule& line : model::parse_hba({lines})) {
-    if (line.fields.size() != 2) continue;
-    PoolerLogin& login = own.role.name.empty() ? own.role : own.console;
-    login = {line.fields[0][0].text, line.fields[1][0].text};
-  }
-  return own;
-}
-
-std::string users_file(const std::string& database_lines, const OwnLogins& own) {
-  return fmt::format("{}{}{}{}", database_lines, kOwnFollow, line_of_users(own.role.name, own.role.password),
-                     line_of_users(own.console.name, own.console.password));
-}
-
-std::string database_lines_in(const std::string& users_file) {
-  const std::size_t end = users_file.rfind(kOwnFollow);
-  return end == std::string::npos ? "" : users_file.substr(0, end);
-}
 
 std::unique_ptr<ports::SqlSession> session_for_users(Client& client, const std::string& socket_directory,
                                                      std::uint16_t port, const PoolerLogin& role) {
@@ -149,8 +164,8 @@ model::Result<ServerUsers> read_users_once(Client& client, ports::SqlSession& se
   return std::move(*state.known);
 }
 
-UsersWatch::UsersWatch(Client& client, std::unique_ptr<ports::SqlSession> session) : state_(std::make_shared<State>()) {
-  boost::asio::co_spawn(client.io(), keep_asking(std::move(session), state_), boost::asio::detached);
+UsersWatch::UsersWatch(Client& client, OpenSession open) : state_(std::make_shared<State>()) {
+  boost::asio::co_spawn(client.io(), keep_asking(std::move(open), state_), boost::asio::detached);
 }
 
 const std::optional<ServerUsers>& UsersWatch::known() const {
@@ -163,6 +178,23 @@ std::chrono::steady_clock::duration UsersWatch::unanswered_for() const {
 
 const std::string& UsersWatch::failure() const {
   return state_->failure;
+}
+
+std::string UsersWatch::stamp_of_defaults() const {
+  return fmt::format("{} {} {}", state_->defaults, state_->known ? state_->known->access.defaults : "",
+                     state_->outdated_spells);
+}
+
+bool UsersWatch::has_verified_greeting() const {
+  return state_->verified_at && std::chrono::steady_clock::now() < *state_->verified_at + 3 * kBetweenLogins;
+}
+
+std::string UsersWatch::lasting_fault_of_greeting() const {
+  return state_->outdated_in_a_row > 2 ? state_->outdated : "";
+}
+
+void UsersWatch::log_in_again() {
+  state_->login_due = {};
 }
 
 }  // namespace matriarch::routers

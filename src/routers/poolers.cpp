@@ -5,6 +5,7 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <cctype>
 
+#include "model/pgbouncer_faults.hpp"
 #include "model/routers.hpp"
 #include "model/visible_text.hpp"
 #include "routers/files.hpp"
@@ -15,9 +16,12 @@ namespace {
 
 // The paths are those of Debian's packages. Waiting clients are served as soon as the file names the new primary.
 // No tcp_user_timeout: Linux applies it also to a healthy client that pauses while it reads a large result.
+// With md5, PgBouncer still uses SCRAM for a SCRAM secret. With scram-sha-256, a user who was removed from auth_file
+// would get in with an empty password (CVE-2026-145680). Anybody could crash it by log_connections (CVE-2026-145687).
 constexpr std::string_view kPgbouncerSettings = R"(
 [pgbouncer]
-auth_type = scram-sha-256
+auth_type = md5
+log_connections = 0
 auth_file = /etc/pgbouncer/userlist.txt
 logfile = /var/log/postgresql/pgbouncer.log
 pidfile = /var/run/postgresql/pgbouncer.pid
@@ -48,8 +52,13 @@ std::string pgbouncer_tls(const std::string& ca_file) {
 // for PgBouncer spreads their ends over as long again (its objects.c, life_over). A session is never ended for that.
 constexpr std::string_view kLifetime = "server_lifetime = 25\n";
 
-// What DISCARD ALL does. PgBouncer takes no notice if that fails, as by the last client's statement_timeout, and gives
-// the session to the next. After a failure in a transaction block it does not, and closes the connection when idle.
+// No reset reaches what a server process keeps, such as dblink's connections, PL/Perl's variables or the seed of
+// random(). So each server connection of a session pool serves one client.
+constexpr std::string_view kUsedOnce = "server_lifetime = 0\n";
+
+// For installations that override that. It is what DISCARD ALL does. PgBouncer takes no notice if that fails, as by the
+// last client's statement_timeout, and gives the session to the next. After a failure in a transaction block it does
+// not, and closes the connection when idle.
 constexpr std::string_view kResetOfSession =
     "server_reset_query = BEGIN; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; CLOSE ALL; DEALLOCATE ALL; UNLISTEN *; "
     "SELECT pg_catalog.pg_advisory_unlock_all(); DISCARD PLANS; DISCARD TEMP; DISCARD SEQUENCES; COMMIT\n";
@@ -68,7 +77,7 @@ std::int64_t most_with_pools(const PoolerDuties& duties) {
 }
 
 // With its leading blank.
-std::string connect_query(const PoolerDuties& duties) {
+std::string connect_query(const PoolerDuties& duties, const std::string& epoch) {
   std::vector<std::string> statements;
   if (duties.resets_transactions) {  // for preload/pool_guard.c
     statements.push_back("SET matriarch.transaction_pool = " +
@@ -77,6 +86,7 @@ std::string connect_query(const PoolerDuties& duties) {
                                        duties.tracked_parameters));
   }
   if (duties.server_connections > 0) statements.push_back(fmt::format(kKeepsReserve, most_with_pools(duties)));
+  if (!epoch.empty()) statements.push_back(fmt::format("/* {} */", epoch));
   return statements.empty() ? "" : " connect_query=" + single_quoted(fmt::format("{}", fmt::join(statements, "; ")));
 }
 
@@ -84,9 +94,11 @@ std::string pool_settings(const PgbouncerOptions& options) {
   std::string lines = fmt::format("pool_mode = {}\n", to_text(options.pool));
   // Before 1.24 each reload counts as a change of the server, and must not end sessions.
   lines += options.pool == model::PoolMode::kSession ? "server_fast_close = 0\n" : "server_fast_close = 1\n";
-  if (options.duties.has_sessions) lines += kResetOfSession;
+  if (options.duties.has_sessions) lines += fmt::format("{}{}", kUsedOnce, kResetOfSession);
   if (options.duties.resets_transactions) lines += "server_reset_query_always = 1\n";
-  if (options.reads_users) lines += kLifetime;
+  if (options.reads_users && !options.duties.has_sessions) lines += kLifetime;
+  if (!options.reads_users) lines += fmt::format("auth_query = {}\n", model::kSafeAuthQuery);
+  lines += fmt::format("max_packet_size = {}\n", model::kLargestPgbouncerPacket);
   if (options.duties.server_connections > 0)
     lines += fmt::format("max_db_connections = {}\n",
                          std::max<std::int64_t>(most_with_pools(options.duties) - kOthersAtServer, 1));
@@ -104,6 +116,17 @@ std::string hba_field(const model::HbaField& words, bool names_databases) {
     field += (field.empty() ? "" : ",") + (is_keyword ? word.text : quoted_name(word.text));
   }
   return field;
+}
+
+model::HbaField md5_users_refused_by(const model::AdmissionRule& rule, const std::set<std::string>& md5_users) {
+  model::HbaField refused;
+  if (rule.method != "scram-sha-256") return refused;
+  const bool is_for_all = std::ranges::contains(rule.users, model::HbaWord{.text = "all"});
+  for (const std::string& name : md5_users) {
+    if (is_for_all || std::ranges::contains(rule.users, name, &model::HbaWord::text))
+      refused.push_back({.text = name, .is_quoted = true});
+  }
+  return refused;
 }
 
 // Roles are HAProxy's business, which asks our health checks: both its ports always lead to a server that fits, so
@@ -151,16 +174,21 @@ bool is_pgbouncer_name(std::string_view name) {
 }
 
 std::string pgbouncer_file(const std::string& scope, const PgbouncerTargets& targets, const PgbouncerOptions& options) {
-  const std::string duties = connect_query(options.duties), bare = target_of({targets.primary});
-  const std::string primary = bare + duties;
+  const std::string duties = connect_query(options.duties, targets.epoch);
+  const std::string primary = target_of({targets.primary}) + duties;
+  const std::string bare = target_of({targets.primary}) + connect_query({}, targets.epoch);
   const std::string reading = targets.standbys.empty() ? primary : target_of(targets.standbys) + duties;
   std::string databases = options.databases.empty() ? fmt::format("* = {}\n", primary) : "";
   for (const auto& name : options.databases) {
     databases += fmt::format("{} = {} dbname={}\n", name, primary, name);
     databases += fmt::format("{}_ro = {} dbname={}\n", name, reading, name);
   }
-  // A pause must hold the follower's session too, and not wait for it.
-  if (options.reads_users) databases += fmt::format("{} = {} pool_mode=transaction\n", model::kPoolers, bare);
+  // A pause must hold the router agent's session too, and not wait for it. In a session pool each transaction would
+  // need a new server connection, so there the agent keeps one for some seconds (pooler_users.cpp).
+  if (options.reads_users) {
+    databases += fmt::format("{} = {} pool_mode={}\n", model::kPoolers, bare,
+                             options.duties.has_sessions ? "session" : "transaction");
+  }
   std::string settings = pool_settings(options) + pgbouncer_tls(options.ca_file);
   settings +=
       options.listen.empty() ? "listen_addr = *\n" : fmt::format("listen_addr = {}\n", fmt::join(options.listen, ","));
@@ -176,15 +204,21 @@ std::string pgbouncer_file(const std::string& scope, const PgbouncerTargets& tar
       model::on_one_line(scope), databases, kPgbouncerSettings, settings, options.port);
 }
 
+// Every line that admits says md5, for the reason given at kPgbouncerSettings. So the users whom a scram-sha-256 line
+// refuses for their MD5 hash get a line of their own.
 std::string pgbouncer_hba(const std::vector<model::AdmissionRule>& rules, const std::string& role,
-                          const std::string& console_user) {
+                          const std::string& console_user, const std::set<std::string>& md5_users) {
   std::string lines = fmt::format("# By the follower, from pg_hba of the primary.\nlocal {} {} md5\n",
                                   quoted_name(model::kPoolers), quoted_name(role));
   for (const char* everywhere : {"0.0.0.0/0", "::/0"})
     lines += fmt::format("host \"pgbouncer\" {} {} md5\n", quoted_name(console_user), everywhere);
   for (const model::AdmissionRule& rule : rules) {
-    lines += fmt::format("{} {} {} {} {}\n", rule.type, hba_field(rule.databases, true), hba_field(rule.users, false),
-                         model::network_text(rule.network), rule.method);
+    const auto add = [&](const model::HbaField& users, std::string_view method) {
+      lines += fmt::format("{} {} {} {} {}\n", rule.type, hba_field(rule.databases, true), hba_field(users, false),
+                           model::network_text(rule.network), method);
+    };
+    if (const auto refused = md5_users_refused_by(rule, md5_users); !refused.empty()) add(refused, "reject");
+    add(rule.users, rule.admits() ? "md5" : "reject");
   }
   return lines;
 }

@@ -230,7 +230,8 @@ Promise ways_in_promise() {
                           {"router_bypasses_hba", "pool_unguarded"},
                           Whose::kAnybody},
                          {"This version has set them up.", {"router_outdated"}, Whose::kAnybody, true},
-                         {"Each would follow a change of primary, and of the users.", {"router_not_followed"}},
+                         {"Each would follow a change of primary, of the users and of the server's settings.",
+                          {"router_not_followed"}},
                          {"The virtual IP is on the primary alone.", {"virtual_ip"}, Whose::kAnybody}},
           .evidence = {{"The primary knows them.", "the primary's configuration", ways_in_are_not_seen}},
           .sentence = where_ways_in_lead};

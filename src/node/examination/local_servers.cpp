@@ -206,6 +206,10 @@ class LibpqSession final : public client::SqlSession {
     }
   }
 
+  std::string reported(const std::string& setting) const override {
+    return connection_ ? connection_->reported(setting) : "";
+  }
+
  private:
   postgres::Conninfo conninfo_;
   std::unique_ptr<postgres::Connection> connection_;

@@ -268,6 +268,10 @@ asio::awaitable<QueryResult<void>> Connection::await_first_wal(std::string comma
 int Connection::server_version() const {
   return PQserverVersion(connection_.get());
 }
+std::string Connection::reported(const std::string& setting) const {
+  const char* value = PQparameterStatus(connection_.get(), setting.c_str());
+  return value == nullptr ? "" : value;
+}
 std::string Connection::password() const {
   return PQpass(connection_.get());
 }

@@ -65,6 +65,7 @@ class Connection {
   asio::awaitable<QueryResult<void>> write_copy(std::string data, Deadline deadline);
 
   int server_version() const;
+  std::string reported(const std::string& setting) const;  // by ParameterStatus; empty: it was not
   std::string password() const;  // that it logged in with
   int backend_pid() const;
   bool usable() const { return usable_; }

@@ -148,6 +148,16 @@ TEST_F(Plan, ReplacesConnectionsForANewLimit) {
   EXPECT_THAT(pooler.done, ElementsAre(Step::kReconnect));
 }
 
+TEST_F(Plan, ReplacesTheGreetingWhenTheServerReportsOtherSettingsAfterARestart) {
+  Wanted wanted = first;
+  Access restarted = first.access.value_or(Access());
+  restarted.run = "another run";
+  restarted.defaults = "in_hot_standby";
+  wanted.access = restarted;
+  pooler.follow(wanted, applied);
+  EXPECT_THAT(pooler.done, ElementsAre(Step::kReconnect));
+}
+
 TEST_F(Plan, AFollowerThatStartsTrustsNothingOfTheOneBefore) {
   Applied none;
   pooler.follow(first, none);

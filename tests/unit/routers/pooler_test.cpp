@@ -1,8 +1,8 @@
 #include <gmock/gmock.h>
 
+#include "routers/auth_file.hpp"
 #include "routers/files.hpp"
 #include "routers/pooler_console.hpp"
-#include "routers/pooler_users.hpp"
 
 namespace matriarch::routers {
 namespace {
@@ -21,8 +21,26 @@ TEST(PoolerUsers, ItsOwnLoginsAreReadAsTheyWereWritten) {
   EXPECT_EQ(own.role.password, "a#b");
   EXPECT_EQ(own.console.name, "the admin");
   EXPECT_EQ(own.console.password, "\"c\", d\\");
-  const std::string of_database = line_of_users("x; PgBouncer's own", "p");
-  EXPECT_EQ(database_lines_in(users_file(of_database, own)), of_database);
+  AuthFile file("", "sixteen bytes or more");
+  file.take({{"x; PgBouncer's own", "p"}}, {});
+  EXPECT_EQ(AuthFile(file.text(own), "sixteen bytes or more").text(own), file.text(own));
+}
+
+TEST(PoolerUsers, ARemovedUserHasAnUnknownHashUntilEarlierLoginsHaveTimedOut) {
+  const AuthFile::Moment start, later = start + 2 * AuthFile::kKeepsRemovedUsers;
+  const auto has_hash = testing::ContainsRegex("^\"ana\" \"md5[0-9a-f]{32}\"\n");
+  AuthFile file("", "sixteen bytes or more");
+  file.take({{"ana", "SCRAM-SHA-256$hers"}}, start);
+  file.take({}, start);
+  EXPECT_THAT(file.text({}), has_hash);
+  AuthFile after_restart(file.text({}), "sixteen other bytes");
+  after_restart.take({}, later);
+  EXPECT_THAT(after_restart.text({}), has_hash);
+  file.take({}, later);
+  EXPECT_THAT(file.text({}), has_hash) << "PgBouncer has not loaded it yet";
+  file.note_loaded(start);
+  file.take({}, later);
+  EXPECT_THAT(file.text({}), Not(HasSubstr("ana")));
 }
 
 // PgBouncer 1.18 skips a line with `all` for its address, and never matches a network with bits beyond its prefix.
@@ -31,8 +49,15 @@ TEST(PoolerHba, HasOnlyWhatEveryVersionReads) {
                                        "hostssl sameuser,replication all all scram-sha-256"});
   EXPECT_THAT(pgbouncer_hba(model::admission_by(lines, {}).rules, "role", "admin"),
               testing::EndsWith("\nhost all \"a \"\"b\",\"all\",\"sameuser\" 10.1.0.0/16 reject\n"
-                                "hostssl sameuser all 0.0.0.0/0 scram-sha-256\n"
-                                "hostssl sameuser all ::/0 scram-sha-256\n"));
+                                "hostssl sameuser all 0.0.0.0/0 md5\n"
+                                "hostssl sameuser all ::/0 md5\n"));
+}
+
+TEST(PoolerHba, AScramLineRefusesMd5Hashes) {
+  const auto lines = model::parse_hba({"host all ana,bob 10.0.0.0/8 scram-sha-256", "host all all 10.0.0.0/8 md5"});
+  EXPECT_THAT(pgbouncer_hba(model::admission_by(lines, {}).rules, "role", "admin", {"bob", "cy"}),
+              testing::EndsWith("\nhost all \"bob\" 10.0.0.0/8 reject\nhost all \"ana\",\"bob\" 10.0.0.0/8 md5\n"
+                                "host all all 10.0.0.0/8 md5\n"));
 }
 
 TEST(PoolerFile, ResetAndGuardComeTogether) {
