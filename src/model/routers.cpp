@@ -85,7 +85,9 @@ std::vector<Router> routers_in(const boost::json::object& dynamic) {
                   .listen = text_at(*entry, "listen"),
                   .clients = field_at<std::vector<std::string>>(*entry, "clients"),
                   .bypasses = field_at<std::vector<std::string>>(*entry, "bypasses"),
-                  .authority = text_at(*entry, "authority")};
+                  .authority = text_at(*entry, "authority"),
+                  .package = text_at(*entry, "package"),
+                  .fixes = field_at<std::vector<std::string>>(*entry, "fixes")};
     if (!router.is_pooler()) router.pool = PoolMode::kSession;
     const auto sources = field_at<boost::json::object>(*entry, "sources");
     for (const auto& source : sources) router.sources[source.key()] = text_at(sources, source.key());
@@ -118,6 +120,8 @@ boost::json::object entry_of(const Router& router) {
   if (!router.clients.empty()) entry["clients"] = boost::json::value_from(router.clients);
   if (!router.bypasses.empty()) entry["bypasses"] = boost::json::value_from(router.bypasses);
   if (!router.authority.empty()) entry["authority"] = router.authority;
+  if (!router.package.empty()) entry["package"] = router.package;
+  if (!router.fixes.empty()) entry["fixes"] = boost::json::value_from(router.fixes);
   return entry;
 }
 

@@ -22,8 +22,9 @@ enum class PoolMode { kSession, kTransaction };
 std::string_view to_text(PoolMode pool);  // as `--pool` and PgBouncer take it
 std::optional<PoolMode> parse_pool_mode(std::string_view text);
 
-// Of a router's files and units. Release 0.3.0 stored the first, without a number, and 0.4.0 the second.
-inline constexpr int kRouterEdition = 3;
+// Of a router's files and units, and of PgBouncer's function in the server. Release 0.3.0 stored the first, without a
+// number, 0.4.0 the second, and 0.5.0 the third.
+inline constexpr int kRouterEdition = 4, kEditionWithHba = 3;
 // The role that each PgBouncer's own is a member of, and the database in which they read the users.
 inline constexpr const char* kPoolers = "matriarch_pgbouncer";
 
@@ -48,11 +49,15 @@ struct Router {
   std::vector<std::string> clients = {};   // networks that it admits beside those of pg_hba
   std::vector<std::string> bypasses = {};  // of pg_hba, that an operator has accepted
   std::string authority = {};              // the mark of the one that it trusts
+  std::string package = {};                // the version of PgBouncer's package, such as "1.18.0-1+deb12u2"
+  std::vector<std::string> fixes = {};     // the CVEs that this package has backported
 
   bool is_pooler() const { return kind == RouterKind::kPgbouncer; }
   bool pools_transactions() const { return is_pooler() && pool == PoolMode::kTransaction; }
   // Earlier editions admit every address.
-  bool follows_hba() const { return edition >= 3; }
+  bool follows_hba() const { return edition >= kEditionWithHba; }
+  // The fourth edition changed only PgBouncer.
+  bool is_outdated() const { return is_pooler() ? edition < kRouterEdition : !follows_hba(); }
   bool is_only_for_its_host() const { return is_loopback(listen); }
   HostPort address_for_clients() const { return {listen.empty() ? address.host : listen, address.port}; }
   // Its kind; for a further PgBouncer of one host, "pgbouncer_" and its pool.

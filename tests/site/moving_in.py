@@ -113,7 +113,7 @@ class Upgrade:
         [self.app] = old.site.begin("app")
         old.configure("-p wal_level=logical")
         old.settle().ask("CREATE DATABASE shop OWNER app")
-        for router in ("pgbouncer --pool transaction --port 6432", "pgbouncer --port 6433", "haproxy"):
+        for router in ("pgbouncer --pool transaction --port 6432 --risk-partial-pipelines", "pgbouncer --port 6433", "haproxy"):
             route(self.app, old, router)
         self.app.type(f"pgbench --initialize --scale=2 '{POOLED} port=6433 dbname=shop' && psql '{POOLED} port=6433 dbname=shop'", SEQUENCES)
         self.old, self.new, self.cuts = old, ClusterBeside(old) if is_beside else NewCluster.on_new_hosts(old.site, 18), []

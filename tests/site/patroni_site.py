@@ -48,7 +48,7 @@ class PatroniSite(Cluster):
             host.write(FILE, SETTINGS.format(name=host.name, address=host.address))
             host.type(f"cp -r /src/patroni-4/usr / && chown postgres {FILE} && systemctl daemon-reload && systemctl restart patroni")
         self.settle().ask("CREATE ROLE app LOGIN PASSWORD 'secret'; GRANT CREATE ON SCHEMA public TO app")
-        self.app.type("matriarch -d http://db1:8008 generate haproxy --output /etc/haproxy/haproxy.cfg")
+        self.app.type("matriarch -d http://db1:8008 generate haproxy --clients 10.0.0.0/8 --output /etc/haproxy/haproxy.cfg")  # Patroni reports no pg_hba
         self.app.change("/etc/haproxy/haproxy.cfg", ("(?m)^global\n", "global\n  stats socket /run/haproxy/admin.sock level admin\n"))
         self.app.type("systemctl start haproxy")
         until(lambda: self.app.type("PGPASSWORD=secret psql -h app -p 5000 -U app postgres -Atc 'SELECT pg_is_in_recovery()'", may_fail=True) == "f\n", 20, "HAProxy")

@@ -33,7 +33,7 @@ def serve_routers(host, cluster, routers):
     host.write("/etc/pgbouncer/pgbouncer.ini", "[pgbouncer]\n%include /etc/pgbouncer/matriarch.ini\n")
     for router in routers:
         generate = f"env PATRONI_CTL_CACERT=/etc/authority.crt matriarch -d https://db1:8008 generate {router} --output {FILES[router]}"
-        generate += " --pool transaction" if router == "pgbouncer" else ""
+        generate += " --pool transaction --risk-partial-pipelines" if router == "pgbouncer" else ""
         host.type(f"{generate} && systemctl start {router}")
         host.serve(f"matriarch-{router}", f"{generate} --follow --reload 'systemctl reload {router}'")
 

@@ -44,7 +44,8 @@ def app(cluster):
 @pytest.fixture(scope="module")
 def set_up(cluster, app):
     [gate] = cluster.site.begin("warehouse")
-    routers = {"HAProxy": (gate, "haproxy"), "follower": (app, "direct"), "session pool": (gate, "pgbouncer"), "transaction pool": (gate, "pgbouncer --pool transaction")}
+    routers = {"HAProxy": (gate, "haproxy"), "follower": (app, "direct"), "session pool": (gate, "pgbouncer"),
+               "transaction pool": (gate, "pgbouncer --pool transaction --risk-partial-pipelines")}
 
     @functools.cache
     def way_in(way):

@@ -73,7 +73,7 @@ def test_needrestart_leaves_the_primary_and_status_names_its_old_program(cluster
 
 def test_all_hosts_are_told_at_once(cluster, record_property):
     [app] = cluster.site.begin("app")
-    route(app, cluster, "pgbouncer --pool transaction --port 6432")
+    route(app, cluster, "pgbouncer --pool transaction --port 6432 --risk-partial-pipelines")
     cluster.settle().ask("GRANT CREATE ON SCHEMA public TO app")
     app.type(f"pgbench --initialize --quiet {POOLER}")
     before, load = timeline(cluster), PooledLoad(app, cluster, "load")

@@ -12,7 +12,7 @@ BOTH = pytest.mark.parametrize("pool", [POOLED, BY_TRANSACTION], ids=["session",
 def gate(cluster):
     cluster.type("matriarch edit-config --force -s matriarch.failover.backoff_after=0")
     [host] = cluster.site.begin("app")
-    assert "port=6432" in route(host, cluster, "pgbouncer") and "port=6433" in route(host, cluster, "pgbouncer --pool transaction")
+    assert "port=6432" in route(host, cluster, "pgbouncer") and "port=6433" in route(host, cluster, "pgbouncer --pool transaction --risk-partial-pipelines")
     return host
 
 
@@ -174,7 +174,7 @@ def test_without_the_library_a_transaction_pool_is_a_choice(cluster, gate):
     assert answer(gate, f"{POOLED} dbname=postgres") == "f", "the other pool stays"
     assert "--risk-lost-session-state" in route(gate, cluster, "pgbouncer --pool transaction 2>&1", may_fail=True)
     assert "refused" in answer(gate, f"{BY_TRANSACTION} dbname=postgres")
-    route(gate, cluster, "pgbouncer --pool transaction --risk-lost-session-state")
+    route(gate, cluster, "pgbouncer --pool transaction --risk-lost-session-state --risk-partial-pipelines")
     assert answer(gate, f"{BY_TRANSACTION} dbname=postgres", "SET search_path = other") == "SET"
     assert answer(gate, f"{BY_TRANSACTION} dbname=postgres", "SHOW search_path") != "other"
     until(lambda: "pool_unguarded" not in causes(cluster), 30, lambda: causes(cluster))

@@ -158,7 +158,7 @@ def test_a_node_takes_a_second_pgbouncer(cluster, gate):
 def test_status_names_a_pause_and_doctor_prepared_statements(cluster, gate):
     console = "matriarch route console"
     assert "prepared_statements" not in causes(cluster, "doctor")
-    route(gate, cluster, "pgbouncer --pool transaction")
+    route(gate, cluster, "pgbouncer --pool transaction --risk-partial-pipelines")
     until(lambda: "prepared_statements" in causes(cluster, "doctor"), 20, "Debian 12 has PgBouncer 1.18")
     route(gate, cluster, "pgbouncer --pool transaction --remove")
     gate.type(f"{console} PAUSE")

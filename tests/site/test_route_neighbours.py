@@ -14,7 +14,7 @@ EVERYBODY = "hostssl all all all scram-sha-256"
 def gate(cluster):
     cluster.type("matriarch edit-config --force -s matriarch.failover.backoff_after=0")
     [host] = cluster.site.begin("app")
-    for program in ("pgbouncer", "pgbouncer --pool transaction", "haproxy"):
+    for program in ("pgbouncer", "pgbouncer --pool transaction --risk-partial-pipelines", "haproxy"):
         route(host, cluster, program)
     return host
 
@@ -278,7 +278,7 @@ def test_the_follower_alone_is_refused_where_it_could_end_nothing(cluster, gate)
 
 
 def test_the_follower_alone_frees_a_client_that_names_all_hosts(cluster, gate):
-    for program in ("pgbouncer", "pgbouncer --pool transaction", "haproxy"):
+    for program in ("pgbouncer", "pgbouncer --pool transaction --risk-partial-pipelines", "haproxy"):
         route(gate, cluster, f"{program} --remove")
     dsn = json.loads(route(gate, cluster, "direct --json"))["dsn"] + " user=app password=secret dbname=postgres"
     assert "tcp_user_timeout" not in dsn and "Nothing to change" in route(gate, cluster, "direct")

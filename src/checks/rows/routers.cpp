@@ -11,14 +11,14 @@ namespace {
 Findings routers_outdated(const Look& look) {
   Findings findings;
   for (const model::Router& router : model::routers_in(look.dynamic.document)) {
-    if (router.follows_hba() || router.kind == model::RouterKind::kDirect) continue;
+    if (!router.is_outdated() || router.kind == model::RouterKind::kDirect) continue;
     Step again = router.route_again();
     again.remark =
         "upgrade the package there first; this restarts the router" + (again.remark.empty() ? "" : "; " + again.remark);
-    findings.push_back(
-        {.text = fmt::format("{} was set up by an earlier version, and does not apply pg_hba to its clients",
-                             router.title()),
-         .next = Steps{again}});
+    findings.push_back({.text = fmt::format("{} was set up by an earlier version, and {}", router.title(),
+                                            router.follows_hba() ? "can miss changes of pg_hba"
+                                                                 : "does not apply pg_hba to its clients"),
+                        .next = Steps{again}});
   }
   return findings;
 }
@@ -75,6 +75,14 @@ std::vector<Check> router_rows() {
        {"take PgBouncer 1.21 or later, with max_prepared_statements above 0",
         "or take the session pool, or the strings of `dsn --via pgbouncer --for DRIVER`"},
        by_probe("prepared_statements"),
+       Depth::kDoctor},
+      {"pgbouncer_version",
+       Verdict::kWarn,
+       "each PgBouncer's version and settings, and the changelog of its package",
+       "A PgBouncer has a published fault that its configuration does not avoid.",
+       {"on the router's host: upgrade PgBouncer, then repeat {matriarch} route pgbouncer for each pool",
+        "1.26.2 has all the fixes. PostgreSQL's own package repository has the newest version"},
+       by_probe("pgbouncer_version"),
        Depth::kDoctor},
   };
 }

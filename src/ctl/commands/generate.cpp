@@ -14,13 +14,17 @@
 #include "ctl/showing/monitoring_files.hpp"
 #include "ctl/showing/output.hpp"
 #include "host/addresses.hpp"
+#include "host/packages.hpp"
 #include "model/json_fields.hpp"
 #include "model/quantity.hpp"
 #include "node_files/node_certificates.hpp"
 #include "node_files/passwords.hpp"
 #include "routers/addresses.hpp"
+#include "routers/admitted_clients.hpp"
 #include "routers/connections.hpp"
 #include "routers/follower.hpp"
+#include "routers/setup/pooler_program.hpp"
+#include "routers/setup/router_hba.hpp"
 #include "routers/written_file.hpp"
 #include "setup/nodes/new_node.hpp"
 #include "system/command.hpp"
@@ -46,10 +50,11 @@ struct ProgramRow {
 constexpr std::array kPrograms{
     ProgramRow{"haproxy", Program::kHaproxy, 5000,
                "--from --follow --forget-after --remember --router --port --lag --ca-file --cert-file --unprivileged "
-               "--listen --hba --clients"},
+               "--listen --hba --clients --risk-bypassing-hba --risk-logins-without-password"},
     ProgramRow{"pgbouncer", Program::kPgbouncer, 6432,
                "--from --follow --forget-after --remember --router --port --lag --database --auth-database --ca-file "
-               "--console --users --own-users --pool --risk-lost-session-state --listen --hba --clients"},
+               "--console --users --own-users --pool --risk-lost-session-state --listen --hba --clients "
+               "--risk-bypassing-hba --risk-partial-pipelines"},
     ProgramRow{"direct", Program::kDirect, 0, "--from --follow --forget-after --remember --router"},
     ProgramRow{"pgpool", Program::kPgpool, 9999, "--port --haproxy --ca-file"},
     ProgramRow{"vip-manager", Program::kVipManager, 0, "--address --interface"},
@@ -66,6 +71,7 @@ struct GenerateOptions {
   std::optional<std::string> output, reload, forget_after, port, lag, ca_file, cert_file, haproxy, address, interface;
   std::optional<std::string> remember, router, console, auth_database, users, own_users, pool, hba;
   bool follow = false, is_unprivileged = false, risks_state = false;
+  bool risks_pipelines = false, risks_bypass = false, risks_trust = false;
 };
 
 void declare(Arguments& arguments, GenerateOptions& options) {
@@ -83,11 +89,18 @@ void declare(Arguments& arguments, GenerateOptions& options) {
       .option("--own-users", options.own_users, "With --users: the lines of its own role and its console", "FILE")
       .option("--hba", options.hba, "For `route`: admit clients as pg_hba does, and keep its lines in this file",
               "FILE")
-      .option("--clients", options.clients, "With --hba: admit this network too; may be repeated", "NETWORK")
+      .option("--clients", options.clients, "haproxy: admit this network too, beside those of pg_hba; may be repeated",
+              "NETWORK")
       .option("--listen", options.listen, "Only this address; may be repeated. A loopback one comes first", "ADDRESS")
       .option("--pool", options.pool,
               "pgbouncer: a client keeps its connection for a session (default) or a transaction")
       .flag("--risk-lost-session-state", options.risks_state, "With --pool transaction: go on without the guard")
+      .flag("--risk-partial-pipelines", options.risks_pipelines,
+            "With --pool transaction: accept PgBouncer before 1.21")
+      .flag("--risk-bypassing-hba", options.risks_bypass,
+            "Accept that the router lets in clients whom pg_hba keeps out")
+      .flag("--risk-logins-without-password", options.risks_trust,
+            "haproxy: accept that pg_hba trusts this host's address")
       .flag("--unprivileged", options.is_unprivileged, "haproxy: it is not started by root, and keeps its user")
       .option("--from", options.from, "Members of this file: an answer of GET /cluster, or a node's configuration",
               "FILE")
@@ -131,6 +144,9 @@ void check_options(const Arguments& arguments, const GenerateOptions& options, c
       {"--listen", !options.listen.empty()},
       {"--pool", options.pool.has_value()},
       {"--risk-lost-session-state", options.risks_state},
+      {"--risk-partial-pipelines", options.risks_pipelines},
+      {"--risk-bypassing-hba", options.risks_bypass},
+      {"--risk-logins-without-password", options.risks_trust},
       {"--unprivileged", options.is_unprivileged},
       {"--from", !options.from.empty()},
       {"--port", options.port.has_value()},
@@ -155,8 +171,8 @@ void check_options(const Arguments& arguments, const GenerateOptions& options, c
   if (options.users.has_value() != options.own_users.has_value() || (options.users && !options.console))
     arguments.fail("Options '--users' and '--own-users' go together, and need '--console'.");
   if ((options.hba && (!options.router || (row.program == Program::kPgbouncer && !options.users))) ||
-      (!options.clients.empty() && !options.hba))
-    arguments.fail("Option '--clients' needs '--hba', and that needs '--router', for PgBouncer also '--users'.");
+      (!options.clients.empty() && !options.hba && row.program == Program::kPgbouncer))
+    arguments.fail("Option '--hba' needs '--router'. For PgBouncer it also needs '--users', and '--clients' needs it.");
   if (options.pool && !model::parse_pool_mode(*options.pool))
     arguments.fail_choice("'--pool'", *options.pool, "'session', 'transaction'");
   for (const std::string& address : options.listen) {
@@ -248,10 +264,14 @@ void load_for_calls(Context& context, bool knows_members) {
   }
 }
 
+// With --from, a file can be made before the cluster exists.
+bool makes_calls(const GenerateOptions& options, bool is_pooler) {
+  return options.from.empty() || options.follow || is_pooler;
+}
+
 RoutedCluster members_for(Context& context, const GenerateOptions& options, Program program) {
   auto cluster = options.from.empty() ? RoutedCluster() : members_of_files(options.from);
-  const bool makes_calls = options.from.empty() || options.follow || program == Program::kPgbouncer;
-  if (makes_calls) load_for_calls(context, !cluster.members.empty());
+  if (makes_calls(options, program == Program::kPgbouncer)) load_for_calls(context, !cluster.members.empty());
   if (options.from.empty()) {
     const auto name = context.cluster_name(options.names.size() > 1 ? std::optional(options.names[1]) : std::nullopt);
     cluster = routers::routed_members(*context.read(name), name);
@@ -294,7 +314,9 @@ routers::Render haproxy_render(Context& context, const GenerateOptions& options,
 
 routers::Render pgbouncer_render(const GenerateOptions& options, std::uint16_t port, const std::string& lag) {
   return [=](ClusterMonitor& monitor, const Learnt& learnt) -> model::Result<std::string> {
-    const auto targets = monitor.targets(options.databases.empty() ? std::nullopt : std::optional(lag));
+    const auto targets = monitor.targets(options.databases.empty() ? std::nullopt : std::optional(lag)).or_else([&] {
+      return monitor.demoted_primary();
+    });
     if (!targets)
       return std::unexpected(std::string("no member says that it is the primary: see `matriarch why-no-leader`"));
     const std::string ca_file =
@@ -382,9 +404,43 @@ routers::Following following(const GenerateOptions& options, const ProgramRow& r
       .own_users = options.own_users ? read_input_file(*options.own_users, kLongestConfiguration) : "",
       .pool = model::parse_pool_mode(options.pool.value_or("")),
       .port = port};
+  if (row.program == Program::kHaproxy && !options.router) what.hba = what.output + ".hba";
   for (const auto& network : options.clients) what.clients.push_back(model::parse_network(network).value_or(""));
   for (const auto& database : options.databases) what.readers.push_back(database + "_ro");
   return what;
+}
+
+// The addresses that the primary admits. A new primary needs a moment to read them.
+std::optional<model::HbaLines> hba_of_primary(Context& context, ClusterMonitor& monitor) {
+  for (auto wait = context.waiting(3s, 200ms); wait.again() && monitor.targets(std::nullopt);) {
+    if (const auto& lines = monitor.proxy_hba()) return lines;
+  }
+  return std::nullopt;
+}
+
+// Refuses a router that would let in whom pg_hba keeps out. Returns whom HAProxy admits.
+std::optional<std::vector<model::AdmissionRule>> admission_for(Context& context, const GenerateOptions& options,
+                                                               const routers::Following& what,
+                                                               ClusterMonitor& monitor) {
+  const bool is_pooler = what.router == model::RouterKind::kPgbouncer;
+  const bool asks_members = !what.is_only_for_its_host && makes_calls(options, is_pooler);
+  const auto lines = asks_members ? hba_of_primary(context, monitor) : std::nullopt;
+  if (!is_pooler && !lines && !what.is_only_for_its_host) {
+    if (what.clients.empty()) throw Failure{std::string(routers::kHbaIsUnknown)};
+    context.warn("pg_hba is not known, so HAProxy admits this host and all of --clients, and nobody else");
+  }
+  if (asks_members) {
+    routers::require_no_bypass(context, monitor.cluster().scope,
+                               {.risks_trust = options.risks_trust, .risks_bypass = options.risks_bypass}, lines,
+                               {.kind = is_pooler ? model::RouterKind::kPgbouncer : model::RouterKind::kHaproxy,
+                                .address = {"", what.port},
+                                .edition = is_pooler ? 1 : model::kRouterEdition,  // the first admits every address
+                                .clients = options.clients});
+  }
+  if (is_pooler) return std::nullopt;
+  routers::AdmittedClients clients(context, std::nullopt, what.clients, what.is_only_for_its_host);
+  if (lines) must(clients.take(*lines));
+  return clients.now(monitor.cluster()).rules;
 }
 
 void deliver(Context& context, const GenerateOptions& options, const std::string& text, mode_t mode) {
@@ -457,14 +513,22 @@ int run_generate(Context& context, Words words) {
   ClusterMonitor monitor(context, members_for(context, options, row.program), forget_after,
                          options.router.value_or(""));
   require_guard(options, monitor);
+  routers::Following what = following(options, row, port);
+  Learnt learnt{
+      .duties = {.has_sessions = options.pool != "transaction", .resets_transactions = options.pool == "transaction"}};
+  // A router agent that restarts must keep following the primary, so only its first start is refused.
+  const bool is_in_use = options.router || (options.output && system::exists(*options.output));
+  if (options.pool == "transaction" && !is_in_use && !options.risks_pipelines)
+    routers::require_whole_pipelines(routers::examine_pooler(host::installed_program("pgbouncer")));
+  if (row.port != 0 && !(options.follow && is_in_use)) {
+    if (row.program == Program::kPgbouncer) must(render(monitor, learnt));  // a missing primary is the plainer error
+    learnt.admission = admission_for(context, options, what, monitor);
+  }
   if (options.follow && !context.is_dry_run()) {
     if (row.program == Program::kDirect) must(routers::try_ending_a_connection(context.io()));
-    routers::Following what = following(options, row, port);
     what.render = render;
     routers::follow(context, what, monitor);
   }
-  const Learnt learnt{
-      .duties = {.has_sessions = options.pool != "transaction", .resets_transactions = options.pool == "transaction"}};
   deliver(context, options, must(render(monitor, learnt)), 0644);
   return 0;
 }

@@ -50,6 +50,8 @@ routers::RouteOptions read_route_options(Context& context, Words words) {
             "haproxy: go on although it lets in users whom pg_hba keeps out")
       .flag("--risk-lost-session-state", options.risks_state,
             "With --pool transaction: go on although no error tells a client that its SET is lost")
+      .flag("--risk-partial-pipelines", options.risks_pipelines,
+            "With --pool transaction: accept PgBouncer before 1.21, which can commit half of a pipeline")
       .flag("--force", options.force,
             "Do not ask before a router of version 0.4.0 excludes clients or changes its pool")
       .flag("--remove", options.removes, "Take it away again")
@@ -70,6 +72,8 @@ routers::RouteOptions read_route_options(Context& context, Words words) {
   refuse("--risk-logins-without-password", options.risks_trust, gets_port);
   refuse("--risk-bypassing-hba", options.risks_bypass, gets_port && way == "haproxy");
   refuse("--risk-lost-session-state", options.risks_state,
+         gets_port && way == "pgbouncer" && options.pool != "session");
+  refuse("--risk-partial-pipelines", options.risks_pipelines,
          gets_port && way == "pgbouncer" && options.pool != "session");
   refuse("--pool", options.pool.has_value(), way == "pgbouncer" || way == "console");
   refuse("--listen", options.listen.has_value(), gets_port);

@@ -11,6 +11,7 @@
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
+#include "model/pgbouncer_faults.hpp"
 #include "model/pooler_tables.hpp"
 #include "postgres/connection/connection.hpp"
 #include "postgres/formats/conninfo.hpp"
@@ -70,6 +71,24 @@ void judge_pool(const model::ConsoleRow& config, const model::Router& router, Pr
   if (!model::pools_sessions(config) && model::number_of(config, "max_prepared_statements") == 0)
     probed.fail("prepared_statements",
                 fmt::format("is behind {}, where the prepared statements of drivers fail", title));
+}
+
+// Only `route` has seen the package, and so knows which fixes it has backported.
+void judge_version(const std::string& shown, const model::ConsoleRow& config, const model::Router& router,
+                   Probed& probed) {
+  const auto version = model::parse_pgbouncer_version(shown);
+  if (!version) return probed.excuse("pgbouncer_version", "does not learn the version of " + router.title());
+  const bool knows_package = model::parse_pgbouncer_version(router.package) == version;
+  const auto faults =
+      model::open_pgbouncer_faults(*version, config, knows_package ? router.fixes : std::vector<std::string>());
+  if (faults.empty()) return;
+  const bool is_listed = !router.name.empty();
+  probed.findings["pgbouncer_version"].push_back(
+      {.says =
+           fmt::format("is behind {}, which runs {} and has these faults{}: {}", router.title(),
+                       knows_package ? "the package " + router.package : shown,
+                       knows_package ? "" : ", unless its package has backported the fixes", fmt::join(faults, ", ")),
+       .kind = is_listed ? ProbeFinding::Kind::kFailed : ProbeFinding::Kind::kExcused});
 }
 
 // The follower, which `route` runs beside the pooler, reads the users through it several times a second. Its pool shows
@@ -194,7 +213,7 @@ asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings
   const auto console = co_await Connection::open(console_conninfo(settings->pgbouncer, router.address), deadline);
   std::string failure = console ? "" : console.error().what;
   std::map<std::string, model::ConsoleTable> tables;
-  for (const char* table : {"DATABASES", "CONFIG", "POOLS"}) {
+  for (const char* table : {"DATABASES", "CONFIG", "POOLS", "VERSION"}) {
     if (!failure.empty()) break;
     auto shown = co_await (*console)->query_by_name(fmt::format("SHOW {}", table), deadline);
     if (!shown) failure = shown.error().what;
@@ -212,6 +231,8 @@ asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings
   if (!server.empty() && server != settings->name.text)
     look.probed.fail("router_astray", fmt::format("is the primary, but {} leads to {}", title, server));
   judge_pool(config, router, look.probed);
+  for (const model::ConsoleRow& row : tables["VERSION"])
+    judge_version(cell_of(row, "version"), config, router, look.probed);
 
   if (!router.name.empty()) {
     judge_entrance(tables["DATABASES"], config, pools, router, look.probed);

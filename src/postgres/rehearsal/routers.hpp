@@ -10,14 +10,15 @@
 
 namespace matriarch::postgres {
 
-inline constexpr std::array kChecksOfRouters{"router_astray",      "router_paused",       "router_trusted",
-                                             "router_shut_out",    "router_bypasses_hba", "pool_unguarded",
-                                             "prepared_statements"};
+inline constexpr std::array kChecksOfRouters{"router_astray",       "router_paused",       "router_trusted",
+                                             "router_shut_out",     "router_bypasses_hba", "pool_unguarded",
+                                             "prepared_statements", "pgbouncer_version"};
 
 bool has_routers(const model::Settings& settings);
 
 // Each member judges its own pg_hba, for it may lead next. The primary also asks the routers, all at once: a silent one
 // holds up no other. Its inventory has their ports as `ways_in`, and what a proxy can follow of its pg_hba.
+// `generate haproxy` reads the latter, so the primary provides it without any listed router too.
 asio::awaitable<Probed> look_at_routers(Site& site, std::shared_ptr<const model::Cluster> cluster, bool is_primary);
 
 }  // namespace matriarch::postgres

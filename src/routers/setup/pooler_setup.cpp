@@ -7,12 +7,12 @@
 #include <sstream>
 
 #include "host/pod.hpp"
-#include "host/programs.hpp"
 #include "model/json_fields.hpp"
 #include "net/renewed_tls.hpp"
 #include "node_files/node_file.hpp"
 #include "routers/followed_pooler.hpp"
 #include "routers/pooler_users.hpp"
+#include "routers/setup/pooler_program.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::routers {
@@ -36,7 +36,6 @@ server_idle_timeout = 3
 server_fast_close = 0
 logfile =
 pidfile =
-log_connections = 0
 log_disconnections = 0
 unix_socket_dir = {run}
 auth_type = hba
@@ -50,25 +49,15 @@ admin_users = {admin}
 // client.
 constexpr const char* kOfPoolerUnit = "ExecReload=/bin/kill -HUP $MAINPID\nKillSignal=SIGINT\nTimeoutStopSec=1\n";
 
-// "PgBouncer 1.18.0" is 118.
-int pooler_version(const std::string& program) {
-  std::istringstream said(must(host::output_of({program, "--version"})));
-  std::string name;
-  int major = 0, minor = 0;
-  char dot = 0;
-  if (!(said >> name >> major >> dot >> minor)) throw Failure{program + " does not tell its version"};
-  return 100 * major + minor;
-}
-
 std::string settings_for(int version, PoolMode pool) {
   // Some drivers send extra_float_digits. With it among the ignored, anybody can make 1.20 to 1.26.0 spin
   // (CVE-2026-107349).
-  std::string lines = version >= 120 ? "track_extra_parameters = IntervalStyle, extra_float_digits\n"
-                                     : "ignore_startup_parameters = extra_float_digits\n";
+  std::string lines = version >= 12000 ? "track_extra_parameters = IntervalStyle, extra_float_digits\n"
+                                       : "ignore_startup_parameters = extra_float_digits\n";
   // Only max_db_connections bounds a pool of sessions. With this size it ends each old connection when it is free.
   if (pool == PoolMode::kSession) lines += "default_pool_size = 100000000\n";
   // 1.21 does not notice that the reset has dropped them.
-  if (pool == PoolMode::kTransaction && version >= 122) lines += "max_prepared_statements = 200\n";
+  if (pool == PoolMode::kTransaction && version >= 12200) lines += "max_prepared_statements = 200\n";
   return lines;
 }
 
@@ -147,7 +136,7 @@ void await_users(Client& client, const RouterService& service, std::uint16_t por
         system::exists(service.followed_file("hba.json")))
       return;
     failure = !users        ? users.error()
-              : !users->hba ? "pg_hba.conf has a mistake there"
+              : !users->hba ? "its pg_hba.conf has an error, or has changed since the last reload"
                             : "its follower does not load the users";
   }
   throw Failure{
@@ -208,8 +197,11 @@ bool PoolerSetup::choose_pool(const RouteOptions& options, const RouterService& 
 
 void PoolerSetup::set_up(RouterService& service, const std::string& program, model::Router& router,
                          const node_files::TlsNames& names, bool is_guarded, bool has_new_authority) const {
-  const int version = program.empty() ? 0 : pooler_version(program);
-  if (service.is_in_pod() && version < 124) {
+  const PoolerProgram installed = examine_pooler(program);
+  const int version = installed.version;
+  router.package = installed.package;
+  router.fixes = installed.fixes;
+  if (service.is_in_pod() && version < 12400) {
     throw Failure{
         "before 1.24, PgBouncer leaves its clients waiting for a lost primary, and a Pod may not end their "
         "connections. Build the image with --postgresql 17 or 15,17"};
@@ -227,7 +219,9 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
                      {"request", must(node_files::make_request(key))},
                      {"tls_names", fmt::format("{}", fmt::join(all_names, ","))}};
   json::object given = members.run_on(members.primary, "admit-pooler", asked);
-  if (model::field_at<int>(given, "edition") < model::kRouterEdition)
+  // The primary's version decides which function it gets. During a rolling upgrade a pooler must still start.
+  router.edition = std::min(router.edition, model::field_at<int>(given, "edition"));
+  if (!router.follows_hba())
     throw Failure{fmt::format("{} runs an earlier version of Matriarch: upgrade the nodes first", members.primary)};
   const std::string role = text_at(given, "role");
   if (given.at("changed") == true) {
@@ -271,13 +265,14 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
                   fmt::arg("users", service.followed_file("users")), fmt::arg("hba", service.followed_file("hba")),
                   fmt::arg("pool", to_text(router.pool)), fmt::arg("admin", admin), fmt::arg("more", more)));
 
-  RouterService::Units units{.router = {program.empty() ? "pgbouncer" : program, service.file("pgbouncer.ini")},
-                             .follower = {"--console", service.run_directory(), "--users",
-                                          service.followed_file("users"), "--own-users", service.file("users")},
-                             // A reload would not apply these. With them in its unit, a change restarts it.
-                             .of_router = fmt::format("# Pool: {}. Listens at: {}.\n{}", to_text(router.pool),
-                                                      router.listen.empty() ? "*" : router.listen, kOfPoolerUnit),
-                             .follower_ends_connections = version < 124};
+  RouterService::Units units{
+      .router = {program.empty() ? "pgbouncer" : program, service.file("pgbouncer.ini")},
+      .follower = {"--console", service.run_directory(), "--users", service.followed_file("users"), "--own-users",
+                   service.file("users")},
+      // A reload would not apply these. With them in its unit, a change restarts it.
+      .of_router = fmt::format("# Pool: {}. Listens at: {}. Version: {} {}\n{}", to_text(router.pool),
+                               router.listen.empty() ? "*" : router.listen, version, router.package, kOfPoolerUnit),
+      .follower_ends_connections = version < 12400};
   if (is_guarded) units.follower.insert(units.follower.end(), {"--pool", std::string(to_text(router.pool))});
   if (given.contains("authority_of_servers")) {
     service.write("authority.crt", text_at(given, "authority_of_servers"));

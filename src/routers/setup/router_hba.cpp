@@ -8,7 +8,9 @@
 #include "host/addresses.hpp"
 #include "model/admission.hpp"
 #include "model/router_access.hpp"
+#include "routers/addresses.hpp"
 #include "routers/connections.hpp"
+#include "routers/members.hpp"
 
 namespace matriarch::routers {
 namespace {
@@ -48,10 +50,11 @@ void judge_bypasses(Client& client, const client::RouterObjections& against, con
   Words fresh = router.bypasses;
   std::erase_if(fresh, [&](const std::string& one) { return std::ranges::contains(accepted, one); });
   if (fresh.empty()) return;
-  const std::string danger = fmt::format(
-      "HAProxy sees only a client's address, and the server only HAProxy's. So these would get in through {}, though "
-      "pg_hba keeps them out:{}",
-      router.title(), indented(fresh));
+  const std::string danger =
+      fmt::format("{}. So these would get in through {}, though pg_hba keeps them out:{}",
+                  router.is_pooler() ? "This file does not apply pg_hba, and the server sees only PgBouncer's address"
+                                     : "HAProxy sees only a client's address, and the server only HAProxy's",
+                  router.title(), indented(fresh));
   if (!is_risked) {
     throw Failure{danger +
                   "\nNothing was changed. Take `route pgbouncer`, which sees users and databases; or give this host's "
@@ -89,27 +92,95 @@ void confirm_exclusions(Client& client, const RouteOptions& options, const Words
   if (!options.force && !client.is_dry_run() && !client.confirm("Exclude them?")) throw Failure{"nothing was changed"};
 }
 
+// A change of pg_hba is written a moment before its reload.
+client::ClusterHba settled_hba(Client& client, const std::string& cluster) {
+  const auto has_doubt = [](const auto& member) { return member.second.contains("doubt"); };
+  std::map<std::string, std::string> silent;
+  client::ClusterHba hba = client::gather_hba(client, *client.read(cluster), silent);
+  for (auto wait = client.waiting(std::chrono::seconds(3), model::Milliseconds(300));
+       std::ranges::any_of(hba.members, has_doubt) && wait.again();)
+    hba = client::ask_about_hba(client, *client.read(cluster), silent, {});
+  return hba;
+}
+
+void require_known_rules(Client& client, const client::RouterObjections& against) {
+  for (const auto& [member, doubt] : against.doubts) {
+    throw Failure{fmt::format(
+        "cannot tell which pg_hba is in force on {}: {}.\nNothing was changed. Check that file, and run `{} reload`",
+        member, doubt, client.invocation())};
+  }
+  if (against.with_unread_files.empty()) return;
+  client.warn("the files that pg_hba includes were not checked on {}: PostgreSQL is down, or Matriarch is older there",
+              fmt::join(against.with_unread_files, ", "));
+}
+
+void require_known_addresses(const client::RouterObjections& against, const Router& router) {
+  if (against.widened.empty()) return;
+  throw Failure{fmt::format(
+      "{} cannot know which addresses these lines keep out:{}\nNothing was changed. Write them with addresses, or "
+      "name its clients with --clients NETWORK",
+      router.title(), indented(against.widened))};
+}
+
+// Those from which nobody gets in.
+std::set<std::string> excluded_addresses(const model::HbaLines& of_proxy) {
+  std::set<std::string> excluded;
+  for (const model::HbaRule& rule : model::parse_hba(of_proxy)) {
+    const bool is_everywhere = rule.host.text == "all" || rule.network == "4";
+    if (rule.method == "reject") excluded.insert("any user from " + rule.host.text);
+    if (is_everywhere) return excluded;
+  }
+  excluded.insert("any user from a host that no line admits");
+  return excluded;
+}
+
 }  // namespace
+
+// A member's own name often leads to 127.0.1.1 on its host, and then the router comes from 127.0.0.1.
+void note_sources(Client& client, const std::string& cluster, Router& router) {
+  for (const auto& member : routed_members(*client.read(cluster), cluster).members) {
+    const auto source = source_towards(client.io(), member.postgres);
+    if (source) router.sources[member.name] = source->address;
+    if (source && source->is_same_host) router.beside = member.name;
+  }
+}
+
+void require_no_bypass(Client& client, const std::string& cluster, const RouteOptions& options,
+                       const std::optional<model::HbaLines>& of_proxy, Router router) {
+  client::ClusterHba hba;
+  std::map<std::string, std::string> silent;
+  const std::string failure = failure_of([&] {
+    note_sources(client, cluster, router);
+    hba = client::ask_about_hba(client, *client.read(cluster), silent, {});
+  });
+  router.address.host = router.sources.empty() ? "127.0.0.1" : router.sources.begin()->second;
+  client::RouterObjections against = client::objections_to(router, hba);
+  if (hba.members.empty()) {
+    client.warn("pg_hba was not checked for trust, or for lines that concern single users or databases: {}",
+                silent.empty() ? failure : silent.begin()->second);
+    if (router.is_pooler())
+      against.bypasses =
+          of_proxy ? excluded_addresses(*of_proxy) : std::set<std::string>{"unknown: no primary reports its pg_hba"};
+  }
+  if (!router.is_pooler()) judge_trust(client, against, {}, options.risks_trust, router);
+  require_known_addresses(against, router);
+  judge_bypasses(client, against, {}, options.risks_bypass, router);
+}
 
 void require_fitting_hba(Client& client, const std::string& cluster, const RouteOptions& options, bool admitted_all,
                          bool has_plain_clients, Router& router) {
-  std::map<std::string, std::string> silent;
-  const client::ClusterHba hba = client::gather_hba(client, *client.read(cluster), silent);
+  const client::ClusterHba hba = settled_hba(client, cluster);
   const Words trusted = std::exchange(router.trusted_lines, {}), bypassed = std::exchange(router.bypasses, {});
   const client::RouterObjections against = client::objections_to(router, hba);
   Router before = router;
   before.edition = 2;
+  require_known_rules(client, against);
   judge_trust(client, against, trusted, options.risks_trust, router);
   if (!against.refusal.empty()) {
     throw Failure{fmt::format("{}\nNothing was changed. First: {} hba add --first '{}'", against.refusal,
                               client.invocation(), against.remedy)};
   }
-  if (!against.widened.empty()) {
-    throw Failure{fmt::format(
-        "{} cannot know which addresses these lines keep out:{}\nNothing was changed. Write them with addresses, or "
-        "name its clients with --clients NETWORK",
-        router.title(), indented(against.widened))};
-  }
+  require_known_addresses(against, router);
   judge_bypasses(client, against, bypassed, options.risks_bypass, router);
   if (!admitted_all) return;
   Words excluded = clients_kept_out(router, against.of_proxy);

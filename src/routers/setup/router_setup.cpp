@@ -14,11 +14,11 @@
 #include "node_files/authorities.hpp"
 #include "node_files/node_certificates.hpp"
 #include "node_files/node_options.hpp"
-#include "routers/addresses.hpp"
 #include "routers/connection_strings.hpp"
 #include "routers/connections.hpp"
 #include "routers/members.hpp"
 #include "routers/quoting.hpp"
+#include "routers/setup/pooler_program.hpp"
 #include "routers/setup/pooler_setup.hpp"
 #include "routers/setup/router_hba.hpp"
 #include "settings/values.hpp"
@@ -40,15 +40,6 @@ void write_entry(Client& client, const std::string& cluster, const std::string& 
   boost::json::object wanted = view->configuration();
   model::enter_router(wanted, name, std::move(entry));
   client::write_configuration(client, cluster, *view, wanted);
-}
-
-// A member's own name often leads to 127.0.1.1 on its host, and then the router comes from 127.0.0.1.
-void note_sources(Client& client, const std::string& cluster, Router& router) {
-  for (const auto& member : routed_members(*client.read(cluster), cluster).members) {
-    const auto source = source_towards(client.io(), member.postgres);
-    if (source) router.sources[member.name] = source->address;
-    if (source && source->is_same_host) router.beside = member.name;
-  }
 }
 
 void set_up_haproxy(RouterService& service, std::string program, const Router& router) {
@@ -179,6 +170,8 @@ void confirm_sessions(Client& client, const RouteOptions& options, const RouterS
 void start_router(const PoolerSetup& pooler, const RouteOptions& options, bool is_guarded, RouterService& service,
                   const std::optional<Router>& before, Router& router) {
   const std::string program = service.install();
+  const bool is_new_pool = router.pools_transactions() && !(before && before->pools_transactions());
+  if (is_new_pool && !options.risks_pipelines) require_whole_pipelines(examine_pooler(program));
   service.write("name", router.host_name() + "\n");
   switch (router.kind) {
     case RouterKind::kPgbouncer: {
@@ -280,7 +273,7 @@ std::pair<std::string, std::string> route_by_service(Client& client, const Route
   Router router = before;
   if (service.is_in_pod() && is_listed) {  // it repeats this command, and each step is a line of the audit log
     note_sources(client, cluster, router);
-    if (router == before && pooler.gets_users(service, router.address.port)) return {};
+    if (router == before && !router.is_outdated() && pooler.gets_users(service, router.address.port)) return {};
   }
   router.edition = model::kRouterEdition;
   router.authority = node_files::authority_mark(node_files::read_pem(client.settings().api_authority()).value_or(""));

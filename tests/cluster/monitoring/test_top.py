@@ -34,7 +34,7 @@ def way(build):
                "postgresql": {"use_pg_rewind": True, "parameters": {"max_connections": 60, "max_prepared_transactions": 5}}}
     with EtcdHerd(build, servers=1, size=2, scope="top", dynamic=dynamic) as herd:
         pooler = Pgbouncer(herd, settings=f"admin_users = postgres\ndefault_pool_size = {POOL_SIZE}\n")
-        pooler.options = ("--pool", "transaction", "--risk-lost-session-state")
+        pooler.options = ("--pool", "transaction", "--risk-lost-session-state", "--risk-partial-pipelines")
         hashed = system.run([build / "matriarch", "hash-password"], input=OPERATOR[1] + "\n", check=True).stdout.strip()
         for node in herd.nodes:
             node.extra = {"restapi": {"authentication": dict(zip(("username", "password"), ADMIN))},

@@ -18,7 +18,7 @@ from herd.routers import Pgbouncer
 def way(build):
     with Herd(build, scope="pooled", dynamic={"synchronous_mode": True, "ttl": 5}) as herd:
         pooler = Pgbouncer(herd, settings="admin_users = postgres\n")
-        pooler.options = ("--pool", "transaction", "--risk-lost-session-state")
+        pooler.options = ("--pool", "transaction", "--risk-lost-session-state", "--risk-partial-pipelines")
         for node in herd.nodes:
             node.extra = {"matriarch": {"pgbouncer": {"hosts": [f"127.0.0.1:{pooler.port}"], "username": "postgres", "password": PASSWORDS["superuser"]}}}
         herd.start(90)

@@ -173,7 +173,7 @@ def address_added_by_a_reload(scene):
         assert "10.0.0.100" in scene.cluster.settle().type("cat /proc/net/fib_trie", quiet=True)
 
 
-for check in ("router_astray", "router_paused", "router_not_followed", "prepared_statements"):
+for check in ("router_astray", "router_paused", "router_not_followed", "prepared_statements", "pgbouncer_version"):
     NOT_AT_A_SITE[check] = "it needs a router's host: test_route.py"
 for check in ("router_trusted", "router_shut_out"):
     NOT_AT_A_SITE[check] = "it needs a router's host: test_route_neighbours.py"

@@ -1,4 +1,5 @@
 // `generate`: what the files of other programs say, and that nobody's name can break them.
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <sys/stat.h>
 
@@ -29,6 +30,7 @@ class Generate : public testing::Test {
     desk.program = "matriarch";
     directory = std::filesystem::temp_directory_path() / ("generate-" + std::to_string(::getpid()));
     std::filesystem::create_directories(directory);
+    answer_by_role();
   }
   ~Generate() override { std::filesystem::remove_all(directory); }
 
@@ -52,14 +54,19 @@ class Generate : public testing::Test {
   }
   // One member leads, and one is fit to be read from.
   void answer_by_role() {
-    desk.answer = [](const Call& call) {
-      const bool leads = call.api_url.contains("192.0.2.11");
+    desk.answer = [this](const Call& call) {
+      if (call.endpoint == "matriarch/logins") return net::HttpResponse{.status = 401};
+      if (call.endpoint == "matriarch/status")
+        return net::HttpResponse{
+            .status = 200, .body = fmt::format(R"({{"inventory": {{"proxy_hba": {{"lines": [{}]}}}}}})", addresses)};
+      const bool leads = call.api_url.contains("192.0.2.11") || call.api_url.contains("api1");
       const bool reads = call.api_url.contains("192.0.2.12");
       const bool is_so = call.endpoint == "primary" ? leads : reads;
       return net::HttpResponse{.status = is_so ? 200U : 503U};
     };
   }
 
+  std::string addresses = R"("host all all all md5")";  // that the primary admits
   Desk desk;
   std::filesystem::path directory;
 };
@@ -105,7 +112,6 @@ TEST_F(Generate, AnAddressThatIsNoneIsLeftOut) {
 }
 
 TEST_F(Generate, PgbouncerGoesToWhoeverTakesWrites) {
-  answer_by_role();
   EXPECT_THAT(made({"pgbouncer"}), HasSubstr("[databases]\n* = host=192.0.2.11 port=5432\n"));
   EXPECT_THAT(made({"pgbouncer", "--database", "app"}),
               HasSubstr("app = host=192.0.2.11 port=5432 dbname=app\napp_ro = host=192.0.2.12 port=5432 dbname=app\n"));
@@ -114,6 +120,16 @@ TEST_F(Generate, PgbouncerGoesToWhoeverTakesWrites) {
     desk.answer = [=](const Call&) { return net::HttpResponse{.status = status}; };
     EXPECT_THAT(refused({"pgbouncer"}), HasSubstr("matriarch why-no-leader"));
   }
+}
+
+TEST_F(Generate, NoRouterLetsInAnAddressThatPgHbaKeepsOut) {
+  addresses = R"("host all all 198.51.100.7/32 reject", "host all all all md5")";
+  EXPECT_THAT(made({"haproxy"}), testing::ContainsRegex(R"(int\(0\)[^{]*\{[^{]*\{ src 198.51.100.7/32 \})"));
+  EXPECT_THAT(refused({"pgbouncer"}), HasSubstr("any user from 198.51.100.7/32"));
+  addresses = R"("host all all 198.51.100.0/24 md5")";
+  EXPECT_THAT(refused({"pgbouncer"}), HasSubstr("a host that no line admits"));
+  made({"pgbouncer", "--risk-bypassing-hba"});
+  made({"pgbouncer", "--listen", "127.0.0.1"});
 }
 
 TEST_F(Generate, PgpoolSitsBehindHaproxy) {
@@ -143,14 +159,15 @@ TEST_F(Generate, MembersCanStandInFiles) {
   const auto answer = file(
       "cluster.json",
       R"({"scope": "shop", "members": [{"name": "a", "host": "h1", "port": 5432, "api_url": "http://h1:8008/patroni"}]})");
-  EXPECT_THAT(made({"haproxy", "--from", answer}),
+  EXPECT_THAT(made({"haproxy", "--from", answer, "--clients", "10.0.0.0/8"}),
               AllOf(HasSubstr("cluster shop"), HasSubstr("server a h1:5432 check port 8008\n")));
   const auto node = file("node.yml",
                          "scope: shop\nname: b\nrestapi: {listen: '0.0.0.0:8008', connect_address: 'h2:8008'}\n"
                          "postgresql: {listen: '0.0.0.0:5433', connect_address: 'h2:5433', data_dir: /x}\n");
-  EXPECT_THAT(made({"haproxy", "--from", answer, "--from", node}),
+  EXPECT_THAT(made({"haproxy", "--from", answer, "--from", node, "--clients", "10.0.0.0/8"}),
               AllOf(HasSubstr("server a h1"), HasSubstr("server b h2:5433 ")));
   EXPECT_THAT(refused({"haproxy", "--from", file("other.yml", "a: 1\n")}), HasSubstr("neither what a member answers"));
+  EXPECT_THAT(refused({"haproxy", "--from", answer}), HasSubstr("name the clients with --clients"));
   EXPECT_THAT(desk.calls, IsEmpty());
 }
 

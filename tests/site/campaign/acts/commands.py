@@ -206,7 +206,7 @@ def route_on_a_member(scene, on, trusted):
 
 @act(Kind.COMMAND, 0.5, ("generate",), what=("haproxy", "pgbouncer", "prometheus-alerts"))
 def generate(scene, what):
-    scene.type(f"matriarch generate {what} --output /root/generated")
+    scene.type(f"matriarch generate {what} --output /root/generated" + ("" if what == "prometheus-alerts" else " --risk-bypassing-hba"))
 
 
 @act(Kind.COMMAND, 1, ("backup now", "backup due"), command=("now", "due"))
