@@ -135,7 +135,7 @@ class Pgbouncer(Router):
         own.write_text(f"[pgbouncer]\n%include {self.file}\nlogfile = {self.directory}/pgbouncer.log\npidfile = {self.directory}/pid\n"
                        f"unix_socket_dir = {self.directory}\nauth_file = {self.directory}/users\n{self.settings}")
         self.generate("--port", self.port)
-        self.main = self.run([*system.unprivileged(), "pgbouncer", str(own)])
+        self.main = self.run([*system.unprivileged(), system.PGBOUNCER, str(own)])
         self.wait_open()
         self.file.unlink()
         self.follow("--port", self.port, "--reload", f"kill -HUP {self.main.pid}")

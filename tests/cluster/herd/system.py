@@ -14,6 +14,7 @@ from pathlib import Path
 
 PROJECT = Path(__file__).resolve().parents[3]
 POSTGRES_BIN = Path(os.environ.get("MATRIARCH_TEST_POSTGRES", "/usr/lib/postgresql/15/bin"))
+PGBOUNCER = os.environ.get("MATRIARCH_TEST_PGBOUNCER", "pgbouncer")
 
 
 def within(deadline_s, condition, every_s):
