@@ -5,8 +5,8 @@
 // Nobody else sees the table yet, and a failure takes it all back.
 #pragma once
 
+#include "operations/steps/sandbox.hpp"
 #include "operations/steps/table/original.hpp"
-#include "operations/steps/table/sandbox.hpp"
 
 namespace matriarch::operations::one_table {
 

@@ -6,13 +6,13 @@
 
 #include "checks/words.hpp"
 #include "operations/steps/places.hpp"
+#include "operations/steps/sandbox.hpp"
 #include "operations/steps/table/builder.hpp"
 #include "operations/steps/table/large_objects.hpp"
 #include "operations/steps/table/loading.hpp"
 #include "operations/steps/table/naming.hpp"
 #include "operations/steps/table/publications.hpp"
 #include "operations/steps/table/rights.hpp"
-#include "operations/steps/table/sandbox.hpp"
 
 namespace matriarch::operations::one_table {
 namespace {

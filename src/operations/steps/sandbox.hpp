@@ -7,7 +7,7 @@
 
 #include "operations/steps/session.hpp"
 
-namespace matriarch::operations::one_table {
+namespace matriarch::operations {
 
 class Sandbox {
  public:
@@ -23,4 +23,4 @@ class Sandbox {
   Session& session_;
 };
 
-}  // namespace matriarch::operations::one_table
+}  // namespace matriarch::operations
