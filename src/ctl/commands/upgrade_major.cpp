@@ -7,7 +7,7 @@ namespace {
 
 struct UpgradeOptions : OperationOptions {
   std::optional<std::string> to, bin_dir, keep_back;
-  bool check = false;
+  bool check = false, risks_stale_text_search = false;
 };
 
 int upgrade_major(Context& context, Console& console, const UpgradeOptions& options) {
@@ -23,8 +23,10 @@ int upgrade_major(Context& context, Console& console, const UpgradeOptions& opti
   }
   if (!options.without.empty()) throw Failure{"--without is for an operation that has begun"};
   if (!options.to || options.rollback) throw Failure{"no upgrade is under way"};
-  Operation operation(operations::MajorUpgrade{
-      {.to = *options.to, .bin_dir = options.bin_dir.value_or(""), .keep_back = options.keep_back.value_or("")}});
+  Operation operation(operations::MajorUpgrade{{.to = *options.to,
+                                                .bin_dir = options.bin_dir.value_or(""),
+                                                .keep_back = options.keep_back.value_or(""),
+                                                .accepts_stale_text_search = options.risks_stale_text_search}});
   operation.is_dry_run = context.is_dry_run() && !options.check;
   operation.finishes = options.finish;
   operation.is_attached = options.attached;
@@ -51,6 +53,8 @@ int run_upgrade_major(Context& context, Words words) {
       .flag("--check", options.check, "Only name what is in the way")
       .option("--keep-back", options.keep_back, "Leave this standby stopped with the old data, for a later --rollback",
               "MEMBER")
+      .flag("--risk-stale-text-search", options.risks_stale_text_search,
+            "Upgrade although searches can miss rows until you recompute the tsvector columns that the check names")
       .flag("--finish", options.finish, "Give the standby that was kept back the new version too")
       .flag("--rollback", options.rollback, "Go back to the old version")
       .option("--without", options.without, "Go on or back without this member, which is lost for good", "MEMBER")

@@ -6,7 +6,7 @@
 namespace matriarch::operations {
 
 // The version of these steps. A table of one edition cannot drive members of another, so all must have the same.
-inline constexpr const char* kEditionOfUpgrade = "4";
+inline constexpr const char* kEditionOfUpgrade = "5";
 
 // A server as it describes itself. The texts are in the form that initdb takes as options.
 struct ServerFacts {
@@ -19,7 +19,7 @@ BOOST_DESCRIBE_STRUCT(ServerFacts, (),
                       (edition, version, system_id, username, encoding, lc_collate, lc_ctype, wal_segsize, checksums,
                        commit_timestamps, tablespaces, slots, logical_slots))
 
-// The databases with indexes that the new version reads differently, each with the names of the collations that change.
+// The databases with objects that the new version may evaluate differently, each with the collations that change.
 using StaleIndexes = std::map<std::string, Words>;
 
 // The part of an upgrade's record that each of its steps is sent.
@@ -30,9 +30,13 @@ struct UpgradeFacts {
   std::string counters;                   // of the old control file at the stop
   model::Lsn new_checkpoint;              // at which pg_upgrade has left the new data
   StaleIndexes stale_indexes;
+  Words changed_extensions = {};
+  Texts connection_limits = {};  // the former ones, of the databases that are closed until their repair
+  bool accepts_stale_text_search = false;
 };
 BOOST_DESCRIBE_STRUCT(UpgradeFacts, (),
-                      (to, bin_dir, keep_back, old, bin_dirs, counters, new_checkpoint, stale_indexes))
+                      (to, bin_dir, keep_back, old, bin_dirs, counters, new_checkpoint, stale_indexes,
+                       changed_extensions, connection_limits, accepts_stale_text_search))
 
 struct UpgradeOrder : UpgradeFacts {
   std::string edition, primary;
@@ -50,14 +54,17 @@ struct UpgradeCheckResult {
   Words losses, afterwards;  // the operator must hear of these
   Texts bin_dirs;
   StaleIndexes stale_indexes;
+  Words changed_extensions = {};
 };
-BOOST_DESCRIBE_STRUCT(UpgradeCheckResult, (), (obstacles, losses, afterwards, bin_dirs, stale_indexes))
+BOOST_DESCRIBE_STRUCT(UpgradeCheckResult, (),
+                      (obstacles, losses, afterwards, bin_dirs, stale_indexes, changed_extensions))
 
 struct Upgraded {
   std::string system_id;
   model::Lsn new_checkpoint;
+  Texts connection_limits = {};
 };
-BOOST_DESCRIBE_STRUCT(Upgraded, (), (system_id, new_checkpoint))
+BOOST_DESCRIBE_STRUCT(Upgraded, (), (system_id, new_checkpoint, connection_limits))
 
 struct UpgradedStandby {
   std::string needs_copy;  // why its files are of no use

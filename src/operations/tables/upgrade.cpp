@@ -114,6 +114,7 @@ void note_findings(Turn& turn) {
     upgrade.afterwards.insert(upgrade.afterwards.end(), found.afterwards.begin(), found.afterwards.end());
     upgrade.bin_dirs[name] = found.bin_dirs;
     upgrade.stale_indexes.insert(found.stale_indexes.begin(), found.stale_indexes.end());
+    upgrade.changed_extensions.append_range(found.changed_extensions);
   }
 }
 
@@ -191,6 +192,7 @@ Rows upgrade_primary() {
     const Upgraded upgraded = turn.result(step::kUpgradePrimary);
     upgrade_of(turn).system_id = upgraded.system_id;
     upgrade_of(turn).new_checkpoint = upgraded.new_checkpoint;
+    upgrade_of(turn).connection_limits = upgraded.connection_limits;
   });
 }
 
@@ -265,17 +267,11 @@ bool has_stale_indexes(const Turn& turn) {
   return !upgrade_of(turn).stale_indexes.empty();
 }
 
-// Until then, a constraint may miss a duplicate. What fails here is tried again with the other indexes.
-Rows rebuild_constraints() {
-  return ask(step::kRebuildConstraints, kTheLeader, upgrade_order).when(has_stale_indexes).or_warn();
-}
-
-Rows rebuild_indexes() {
-  return ask(step::kRebuildIndexes, kTheLeader, upgrade_order)
-      .then([](Turn& turn) {
-        const Words failures = turn.result(step::kRebuildIndexes).failures;
-        for (const std::string& failure : failures)
-          turn.warn("this index stays invalid until you mend that, and REINDEX it: " + failure);
+Rows repair(Step<UpgradeOrder, Aftercare> step) {
+  return ask(step, kTheLeader, upgrade_order)
+      .then([step](Turn& turn) {
+        const Words failures = turn.result(step).failures;
+        warn_of(turn, failures);
         if (!failures.empty()) turn.operation.ending.exit_code = 1;
       })
       .when(has_stale_indexes);
@@ -283,7 +279,7 @@ Rows rebuild_indexes() {
 
 // Queries are slow without the statistics and the indexes, so they wait neither for a copy nor for the repository.
 Rows prepare_for_queries() {
-  return {make_statistics(), rebuild_indexes()};
+  return {make_statistics(), repair(step::kRebuildIndexes)};
 }
 
 Rows copy_anew(Whom whom) {
@@ -486,7 +482,11 @@ std::vector<Stage> stages() {
       {kOn, Phase::kReset, "tell the store of the new system", reset()},
       {kOn, Phase::kStartPrimary, "start the primary; once it has run, its old data is gone", start_new_primary()},
       {kOn, Phase::kStartStandbys, "start the standbys", start_standbys()},
-      {kOn, Phase::kResumeClients, "let the clients in", {rebuild_constraints(), resume_clients()}},
+      // What fails in this repair is tried again with the other indexes.
+      {kOn,
+       Phase::kResumeClients,
+       "let the clients in",
+       {repair(step::kRebuildConstraints).or_warn(), resume_clients()}},
       {kOn,
        Phase::kArchive,
        "make rough statistics; archive the last WAL of the old system, if there is a repository",

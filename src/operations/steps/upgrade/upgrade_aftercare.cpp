@@ -5,7 +5,7 @@
 #include "operations/steps/backup/backup_tool.hpp"
 #include "operations/steps/steps.hpp"
 #include "operations/steps/upgrade/extension_updates.hpp"
-#include "operations/steps/upgrade/stale_indexes.hpp"
+#include "operations/steps/upgrade/stale_repair.hpp"
 #include "operations/steps/upgrade/upgrade_files.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "system/file.hpp"
@@ -154,9 +154,12 @@ void remove_old_data(const Node& node, const UpgradeOrder& order) {
 }  // namespace
 
 std::vector<StepWork> upgrade_aftercare_steps() {
-  return {{step::kArchiveOldWal, archive_old_wal},          {step::kRemoveOldData, remove_old_data},
-          {step::kRebuildConstraints, rebuild_constraints}, {step::kRebuildIndexes, rebuild_indexes},
-          {step::kAnalyzeRoughly, analyze_roughly},         {step::kAnalyze, analyze},
+  return {{step::kArchiveOldWal, archive_old_wal},
+          {step::kRemoveOldData, remove_old_data},
+          {step::kRebuildConstraints, repair_closed_databases},
+          {step::kRebuildIndexes, repair_the_rest},
+          {step::kAnalyzeRoughly, analyze_roughly},
+          {step::kAnalyze, analyze},
           {step::kUpdateExtensions, update_extensions}};
 }
 

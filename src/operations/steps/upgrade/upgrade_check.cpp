@@ -8,7 +8,7 @@
 #include "operations/steps/server/server_trial.hpp"
 #include "operations/steps/steps.hpp"
 #include "operations/steps/upgrade/pg_upgrade.hpp"
-#include "operations/steps/upgrade/stale_indexes.hpp"
+#include "operations/steps/upgrade/stale_repair.hpp"
 #include "operations/steps/upgrade/upgrade.hpp"
 #include "operations/steps/upgrade/upgrade_files.hpp"
 #include "operations/steps/upgrade/upgrade_replication.hpp"
@@ -234,7 +234,6 @@ class UpgradeCheck {
   UpgradeCheckResult run() {
     if (is(order_.keep_back)) passes("the way back", [&] { check_kept_standby(node(), order_); });
     if (is(order_.primary)) passes("logical replication", [&] { refuse_for(obstacles_in_replication(node())); });
-    if (is(order_.primary)) passes("indexes", [&] { find_indexes_read_differently(upgrade_, found_); });
     if (is(order_.primary)) passes("names", [&] { check_names_of_databases(node()); });
     if (!is(order_.primary)) note_checksums();
     const bool has_programs = passes("programs", [&] { check_programs(upgrade_); });
@@ -242,7 +241,6 @@ class UpgradeCheck {
     if (passes("mounts", [&] { require_movable(node().data()); }) && has_programs && has_plain_paths) {
       if (passes("room", [&] { check_room(upgrade_); })) try_new_version();
     }
-    passes("the indexes that are rebuilt", [&] { try_stale_indexes(upgrade_, found_.stale_indexes); });
     if (const std::string why = failure_of([&] { upgrade_.file_with(upgrade_.new_bin); }); !why.empty())
       found_.afterwards.push_back(
           fmt::format("after the upgrade, set postgresql.bin_dir of {} to {} yourself, also for new members ({}). A "
@@ -296,8 +294,8 @@ class UpgradeCheck {
           return;
         }
         try_schema(upgrade_, server);
-        find_changed_collations(upgrade_, server, found_);
       });
+      passes("indexes and generated columns", [&] { plan_repairs(upgrade_, order_, server, found_); });
     }
     if (knows_parameters && passes("the site's files", [&] { trial.start(); })) {
       passes("logins", [&] { try_libraries_of_sessions(upgrade_, trial); });

@@ -9,7 +9,7 @@
 #include "operations/steps/steps.hpp"
 #include "operations/steps/upgrade/catalogs.hpp"
 #include "operations/steps/upgrade/pg_upgrade.hpp"
-#include "operations/steps/upgrade/stale_indexes.hpp"
+#include "operations/steps/upgrade/stale_repair.hpp"
 #include "operations/steps/upgrade/upgrade_files.hpp"
 #include "operations/steps/upgrade/upgrade_replication.hpp"
 #include "system/fd.hpp"
@@ -75,14 +75,14 @@ Upgraded upgrade_primary(const Node& node, const UpgradeOrder& order) {
   move_drained_slots_to_the_end(upgrade);
   tell_progress("pg_upgrade");
   run_pg_upgrade(upgrade, settings);
-  mark_stale_indexes(upgrade, order.stale_indexes, settings);
+  const Texts connection_limits = mark_stale_objects(upgrade, order, settings);
   carry_replication_over(upgrade, settings);
   sync_file_systems(upgrade.new_data());
   prove_that_nothing_wrote(upgrade, order);
   std::ofstream catalogs(node.work() / "catalogs", std::ios::binary);
   pack_catalogs(node.data(), upgrade.new_data(), catalogs);
   const model::ControlData control = control_of(upgrade.new_bin, upgrade.new_data());
-  return {control.system_id.text, control.checkpoint_lsn};
+  return {control.system_id.text, control.checkpoint_lsn, connection_limits};
 }
 
 // A clean stop of the old one keeps the rows of its unlogged tables.
