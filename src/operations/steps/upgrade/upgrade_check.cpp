@@ -166,6 +166,24 @@ void check_programs(const Upgrade& upgrade) {
         fmt::format("{} has PostgreSQL {}: name the new programs with --bin-dir", upgrade.new_bin.string(), version));
 }
 
+// Purging a PostgreSQL package on Debian runs pg_dropcluster for each directory in /etc/postgresql/VERSION, which
+// deletes these files. The server would not start again.
+void check_configuration_files(const Upgrade& upgrade) {
+  Words files = ask(upgrade.node.login(), "SELECT current_setting('hba_file'), current_setting('ident_file')").at(0);
+  files.insert(files.begin(), upgrade.config_file());
+  for (const std::string& file : files) {
+    const fs::path directory = real_path(fs::path(file).parent_path()), of_version = directory.parent_path();
+    const std::string version = of_version.filename();
+    if (of_version.parent_path() == "/etc/postgresql" && version != upgrade.to &&
+        fs::exists(directory / "postgresql.conf"))
+      throw Failure(fmt::format(
+          "purging the package postgresql-{} would delete {}. Copy {} to a directory outside {} with `cp -a`, name the "
+          "copy in postgresql.config_dir (and in hba_file and ident_file, if you have set them), and restart the "
+          "service",
+          version, file, directory.string(), of_version.string()));
+  }
+}
+
 void check_room(const Upgrade& upgrade) {
   const Node& node = upgrade.node;
   std::uint64_t catalogs = 0;
@@ -236,6 +254,7 @@ class UpgradeCheck {
     if (is(order_.primary)) passes("logical replication", [&] { refuse_for(obstacles_in_replication(node())); });
     if (is(order_.primary)) passes("names", [&] { check_names_of_databases(node()); });
     if (!is(order_.primary)) note_checksums();
+    passes("the configuration files", [&] { check_configuration_files(upgrade_); });
     const bool has_programs = passes("programs", [&] { check_programs(upgrade_); });
     const bool has_plain_paths = passes("paths", [&] { require_plain_paths(upgrade_); });
     if (passes("mounts", [&] { require_movable(node().data()); }) && has_programs && has_plain_paths) {
