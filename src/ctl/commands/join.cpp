@@ -65,7 +65,7 @@ int run_join(Context& context, Words words) {
             "For reports: it never leads, confirms no commits, and replay cancels no query")
       .flag("--second-site", is_second_site, "Begin a second site, with a store of its own, that follows that cluster")
       .flag("--accept-differences", accepts_differences,
-            "Also if this host lacks a library, a locale or pgBackRest, or has another C library");
+            "Also if this host lacks a library, a locale or pgBackRest, or has another C library or ICU");
   add_node_options(arguments, options);
   arguments.parse(std::move(words));
   if (members.empty() || members.size() > (replaces ? 2 : 1))

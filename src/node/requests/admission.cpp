@@ -154,6 +154,9 @@ std::optional<model::HostNeeds> needs_of_copy(const json::object& rehearsal, con
   model::HostNeeds needs{.libraries = std::ranges::to<std::vector>(std::views::keys(*inventory.libraries)),
                          .locales = *inventory.locales,
                          .pgbackrest = !is_second_site && !settings.dynamic.backup.stanza.empty()};
+  for (const auto& [name, version] : inventory.collations.value_or(model::Inventory::Versions())) {
+    if (name.ends_with(model::kIcuSuffix)) needs.icu_locales[name.substr(0, name.rfind(model::kIcuSuffix))] = version;
+  }
   const auto& parameters = settings.postgresql.parameters;
   if (const auto path = parameters.find("dynamic_library_path"); path != parameters.end())
     needs.library_path = path->second;

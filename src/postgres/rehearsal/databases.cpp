@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "model/host_needs.hpp"
 #include "postgres/connection/past_conflicts.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/login_error.hpp"
@@ -48,12 +49,17 @@ SELECT DISTINCT 'library', probin, NULL, NULL FROM pg_proc
 UNION ALL SELECT 'extension', extname::text, NULL, NULL FROM pg_extension
 UNION ALL SELECT 'locale', collcollate::text, NULL, NULL FROM used JOIN pg_collation c USING (oid)
   WHERE collprovider = 'c' AND oid >= 12000
+UNION ALL SELECT 'icu', COALESCE(to_jsonb(c) ->> 'colllocale', to_jsonb(c) ->> 'colliculocale', collcollate::text), NULL,
+  pg_collation_actual_version(oid) FROM used JOIN pg_collation c USING (oid)
+  WHERE collprovider = 'i' AND (oid >= 12000 OR oid IN (SELECT attcollation FROM pg_attribute WHERE attrelid >= 16384))
 UNION ALL SELECT 'collation', (pg_identify_object('pg_collation'::regclass, oid, 0)).identity, collversion, actual
   FROM used, pg_collation_actual_version(oid) actual WHERE CASE WHEN collversion = actual THEN false
     ELSE oid >= 12000 OR EXISTS (SELECT FROM pg_index WHERE used.oid = ANY (indcollation)) END)";
 constexpr const char* kRecordedDefaultCollation = R"(
 UNION ALL SELECT 'database', quote_ident(datname), datcollversion, pg_database_collation_actual_version(oid)
-  FROM pg_database WHERE datname = current_database() AND datcollversion IS NOT NULL)";
+  FROM pg_database WHERE datname = current_database() AND datcollversion IS NOT NULL
+UNION ALL SELECT 'icu', COALESCE(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale'), NULL,
+  pg_database_collation_actual_version(oid) FROM pg_database d WHERE datname = current_database() AND datlocprovider = 'i')";
 // Rows of kind, subscription, first table, and the number of tables; the kind tells whether a worker copies one.
 constexpr const char* kTablesToCopy = R"(
 UNION ALL SELECT CASE WHEN EXISTS (SELECT FROM pg_stat_get_subscription(s.oid) w WHERE w.relid IS NOT NULL)
@@ -73,7 +79,8 @@ DatabaseNeeds read_needs(const std::string& database, const Rows& rows, const Da
     if (kind == "library") needs.libraries.insert(name);
     if (kind == "locale") needs.locales.insert(name);
     if (kind == "extension") needs.extensions.insert(name);
-    if (kind == "unrecorded" && row[3]) needs.unrecorded_collations[name] = row[3].value_or("");
+    if (kind == "unrecorded" && row[3]) needs.compared_collations[name] = row[3].value_or("");
+    if (kind == "icu" && row[3]) needs.compared_collations[name + model::kIcuSuffix] = row[3].value_or("");
     const bool is_copy = kind == "copying" || kind == "to-copy";
     if (is_copy) needs.copies[name] = {row[2].value_or(""), row[3].value_or(""), kind == "copying"};
     if (is_copy || !row[2] || row[2] == row[3]) continue;

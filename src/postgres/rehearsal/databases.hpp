@@ -23,7 +23,8 @@ using CopiesBySubscription = std::map<std::string, TableCopies>;
 struct DatabaseNeeds {
   std::set<std::string> libraries, extensions;
   std::set<std::string> locales;  // of the C library, that its columns and indexes are sorted by
-  std::map<std::string, std::string> unrecorded_collations;  // before version 15: its locale -> the version here
+  // The version here, by the locale: of ICU's collations, and before version 15 of the default one.
+  std::map<std::string, std::string> compared_collations;
   ProbeFindings collations, missing_tables;
   CopiesBySubscription copies;
   std::optional<ProbeFinding> not_seen;

@@ -245,7 +245,7 @@ void note_databases(const Databases& databases, Probed& probed) {
     std::ranges::copy(needs.collations, std::back_inserter(probed.findings["collation_version"]));
     std::ranges::copy(needs.missing_tables, std::back_inserter(probed.findings["subscription_incomplete"]));
     if (!needs.missing_tables.empty()) probed.wants_retry = true;
-    for (const auto& [locale, version] : needs.unrecorded_collations) versions[locale] = version;
+    for (const auto& [locale, version] : needs.compared_collations) versions[locale] = version;
     if (const auto& why = needs.not_seen) not_seen.emplace(why->kind, *why);
   }
   for (const auto& [kind, why] : not_seen) note_not_seen(kChecksOfDatabases, why, probed);

@@ -88,8 +88,7 @@ std::string fit_virtual_ip(boost::json::object& configuration) {
 }
 
 // $libdir of the programs that the node is to run. Red Hat's own server comes without pg_config.
-std::string library_directory(Client& client, const boost::json::object& configuration) {
-  const std::filesystem::path bin_dir = model::text_at(model::object_at(configuration, "postgresql"), "bin_dir");
+std::string library_directory(Client& client, const std::filesystem::path& bin_dir) {
   const auto said = host::output_of({bin_dir / "pg_config", "--pkglibdir"});
   if (!said) client.warn("the libraries of this host were not checked: {}", said.error());
   return said ? boost::trim_copy(*said) : "";
@@ -100,7 +99,9 @@ void check_needs(Client& client, const JoinOptions& asked, const boost::json::ob
   const auto needs = model::field_at<std::optional<model::HostNeeds>>(answer, "needs");
   if (!needs)
     return client.warn("libraries and locales were not checked: {} runs no server, or version 0.4.0", asked.member);
-  const auto unmet = unmet_needs(*needs, library_directory(client, configuration));
+  const std::string bin_dir = model::text_at(model::object_at(configuration, "postgresql"), "bin_dir");
+  auto unmet = unmet_needs(*needs, library_directory(client, bin_dir));
+  if (std::string why = why_icu_differs(*needs, bin_dir); !why.empty()) unmet.push_back(std::move(why));
   if (unmet.empty()) return;
   const std::string text = fmt::format("this host differs from the cluster:\n- {}", fmt::join(unmet, "\n- "));
   if (asked.accepts_differences) return client.warn("{}", text);

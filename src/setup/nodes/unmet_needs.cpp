@@ -1,6 +1,7 @@
 #include "setup/nodes/unmet_needs.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <boost/algorithm/string/replace.hpp>
@@ -8,6 +9,8 @@
 #include <ranges>
 
 #include "host/packages.hpp"
+#include "host/programs.hpp"
+#include "host/users.hpp"
 #include "system/locales.hpp"
 
 namespace matriarch::setup {
@@ -24,7 +27,37 @@ bool has_library(const std::string& name, std::string_view path, const std::stri
   });
 }
 
+// Arguments: the programs' directory, and statements. A server that runs alone takes one statement for each line.
+constexpr const char* kAskTemporaryServer = R"(set -e; cd /; data=$(mktemp -d); trap 'rm -rf "$data"' EXIT
+"${1:+$1/}initdb" --no-sync --auth=reject --locale=C --encoding=UTF8 -D "$data" >/dev/null
+printf '%s\n' "$2" | "${1:+$1/}postgres" --single -F -c exit_on_error=on -c log_min_messages=fatal -D "$data" template1)";
+
 }  // namespace
+
+std::string why_icu_differs(const model::HostNeeds& needs, const std::string& bin_dir) {
+  if (needs.icu_locales.empty()) return {};
+  std::string statements;
+  for (const auto& [locale, version] : needs.icu_locales)
+    statements += fmt::format(
+        "CREATE COLLATION asked (provider = icu, locale = '{0}')\n"
+        "SELECT format('<%s %s>', '{0}', collversion) FROM pg_collation WHERE collname = 'asked'\nDROP COLLATION "
+        "asked\n",
+        boost::replace_all_copy(locale, "'", "''"));
+  const host::Words command{"sh", "-c", kAskTemporaryServer, "sh", bin_dir, statements};
+  const auto said = host::output_of(::geteuid() == 0 ? host::as_service_user(command) : command);
+  if (!said) return "the cluster's text is sorted by ICU, but PostgreSQL cannot use ICU here: " + said.error();
+  for (const auto& [locale, version] : needs.icu_locales) {
+    const std::string prefix = fmt::format("\"<{} ", locale);
+    const std::size_t at = said->find(prefix), from = at + prefix.size();
+    const std::string here = at == std::string::npos ? "none" : said->substr(from, said->find('>', from) - from);
+    if (here != version)
+      return fmt::format(
+          "its ICU has version {} of the collation {}, but the cluster's text is sorted by {}, so indexes could miss "
+          "rows here: give it the members' operating system",
+          here, locale, version);
+  }
+  return {};
+}
 
 std::vector<std::string> unmet_needs(const model::HostNeeds& needs, const std::string& library_directory) {
   std::vector<std::string> unmet;
