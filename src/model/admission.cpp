@@ -123,7 +123,9 @@ bool names_poolers(const HbaWord& user) {
 }
 
 HbaLines lines_for_proxy(const std::vector<HbaRule>& rules, const std::set<std::string>& member_users) {
-  const auto is_ours = [&](const HbaWord& user) { return member_users.contains(user.text) || names_poolers(user); };
+  const auto is_ours = [&](const HbaWord& user) {
+    return member_users.contains(user.text) || names_poolers(user) || user.text == "matriarch_import";
+  };
   HbaLines lines;
   for (const HbaRule& rule : rules) {
     if (!is_for_network(rule) || without_replication(rule.databases).empty() ||

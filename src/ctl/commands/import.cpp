@@ -25,6 +25,14 @@ struct SourceOptions {
   bool is_given() const { return from || offer_file; }
 };
 
+void declare_trust(Arguments& arguments, Words& trusted_roles, bool& keeps_hba) {
+  arguments
+      .option("--trust-functions-of", trusted_roles,
+              "Let this role's functions run as a superuser where PostgreSQL cannot avoid it; may be repeated", "ROLE")
+      .flag("--keep-hba", keeps_hba,
+            "Neither copy nor compare pg_hba, although one side may admit clients that the other rejects");
+}
+
 void declare_source(Arguments& arguments, SourceOptions& options) {
   arguments
       .option("--from", options.from, "The source, as in 'host=old.example.com user=mover', without a password",
@@ -39,6 +47,7 @@ void declare_source(Arguments& arguments, SourceOptions& options) {
               "This role comes along as a name only, without its login and rights; may be repeated", "ROLE")
       .flag("--full-identity", options.import.allows_full_identity,
             "Give small tables without a primary key REPLICA IDENTITY FULL, until the import ends");
+  declare_trust(arguments, options.import.trusted_roles, options.import.keeps_hba);
 }
 
 std::string source_in(const Arguments& arguments, const SourceOptions& options) {
@@ -104,6 +113,20 @@ int report_start(Console& console, const Operation& operation) {
   return code;
 }
 
+// For the question before this cluster is opened. Empty if the import compares the rules, or the operator has declined.
+std::string unknown_hba(const Import& import) {
+  if (import.reads_hba || import.keeps_hba) return {};
+  return "The source's pg_hba cannot be read, so this cluster may admit clients that the source rejects. ";
+}
+
+std::string question_at_start(const Import& import) {
+  return fmt::format("{}{}Begin the import?",
+                     import.has_unlimited_slots
+                         ? "The source has no max_slot_wal_keep_size, so the import's slots can fill its disk. "
+                         : "",
+                     unknown_hba(import));
+}
+
 int start_import(Context& context, Console& console, const SourceOptions& options, bool force) {
   if (const auto found = console.find("import"); found && found->state != operations::State::kEnded) {
     const std::string& source = std::get<Import>(found->kind).source;
@@ -117,14 +140,16 @@ int start_import(Context& context, Console& console, const SourceOptions& option
         throw Failure{"this cluster does not have the source's password yet: repeat the whole command"};
       unwritten.secret = secret_of_source(context, options);
     } else if (options.is_given() || options.import.jobs != Import().jobs) {
-      console.say("The import goes on with the password and the options with which it was begun.");
+      console.say(
+          "The import goes on with the password and the options with which it was begun. Only --trust-functions-of can "
+          "be added.");
     }
-    return report_start(console, console.pass_on({}, unwritten));
+    return report_start(console, console.pass_on({.trusted_roles = options.import.trusted_roles}, unwritten));
   }
   if (!options.is_given()) throw Failure{"no import is under way. To begin one, name the source with --from"};
   Operation operation = checked_import(context, console, options, context.is_dry_run());
   if (operation.state != operations::State::kRunning) return console.exit_code(operation);
-  if (!force && !context.prompt().confirm("Begin the import?")) throw Aborted{};
+  if (!force && !context.prompt().confirm(question_at_start(std::get<Import>(operation.kind)))) throw Aborted{};
   return report_start(console, console.submit(std::move(operation)));
 }
 
@@ -140,7 +165,8 @@ std::string question_for(const Import& import, const Word& word) {
                                     ? ""
                                     : fmt::format("All rows of {} on {} will be replaced. ",
                                                   fmt::join(word.copy_anew, ", "), title_of(other(import.open)));
-  return fmt::format("{}Compare both sides, and then close {} and open {}?{}", replacing, title_of(import.open),
+  return fmt::format("{}{}Compare both sides, and then close {} and open {}?{}",
+                     word.keeps_hba ? "" : unknown_hba(import), replacing, title_of(import.open),
                      title_of(other(import.open)), is_final ? " There will be no way back." : "");
 }
 
@@ -176,6 +202,7 @@ void declare_cut(Arguments& arguments, Word& word) {
       "A line of shell that the primary runs while both sides are closed, with MATRIARCH_CLIENTS_TO set to "
       "target or source. It is kept for later cuts; '' takes it away",
       "COMMAND");
+  declare_trust(arguments, word.trusted_roles, word.keeps_hba);
 }
 
 }  // namespace

@@ -34,11 +34,18 @@ struct ImportPlan {
   // The SourceOffer is encrypted with it. That lies in the data and this in the store, so neither a backup nor the
   // store has the password. Empty: it is not encrypted.
   std::string key;
-  int jobs = 4;  // how many tables are read, or indexes built, at a time
+  int jobs = 4;                      // how many tables are read, or indexes built, at a time
+  Words trusted_roles = {};          // their functions may run as a superuser
+  bool keeps_hba = false;            // the operator wants pg_hba neither copied nor compared
+  bool reads_hba = false;            // the source lets us read its pg_hba
+  bool has_unlimited_slots = false;  // the source has no max_slot_wal_keep_size
+
+  bool compares_hba() const { return reads_hba && !keeps_hba; }
 };
 BOOST_DESCRIBE_STRUCT(ImportPlan, (),
                       (source, databases, left_out, own_roles, allows_full_identity, source_version, is_superuser,
-                       has_way_back, is_cluster, takes_all, may_stay, settings, key, jobs))
+                       has_way_back, is_cluster, takes_all, may_stay, settings, key, jobs, trusted_roles, keeps_hba,
+                       reads_hba, has_unlimited_slots))
 
 // The slot of the database with that index has this name on both sides.
 inline std::string import_slot(std::size_t index) {
@@ -123,12 +130,20 @@ struct Remarks {
 };
 BOOST_DESCRIBE_STRUCT(Remarks, (), (lines))
 
+// Lines that may have secrets, and so never go into the record.
+struct AccessFiles {
+  Words pg_hba = {}, pg_hba_replica = {}, pg_ident = {};
+};
+BOOST_DESCRIBE_STRUCT(AccessFiles, (), (pg_hba, pg_hba_replica, pg_ident))
+
 namespace step {
 
 inline constexpr Step<ImportOrder, ImportFindings> kCheckImport{"check-import", Guard::kOnFiles};
 inline constexpr Step<ImportOrder, Remarks> kCheckMemberForImport{"check-member-for-import", Guard::kOnFiles};
 inline constexpr Step<ImportOrder> kKeepSourcePassword{"keep-source-password", Guard::kOfOperation};
 inline constexpr Step<ImportOrder> kCopyDefinitions{"copy-definitions", Guard::kOfOperation};
+inline constexpr Step<ImportOrder, AccessFiles> kReadSourceHba{"read-source-hba", Guard::kOfOperation};
+inline constexpr Step<ImportOrder, Remarks> kCompareHba{"compare-hba", Guard::kOfOperation};
 inline constexpr Step<ImportOrder, Remarks> kPublish{"publish", Guard::kOfOperation};
 inline constexpr Step<ImportOrder> kCopyRows{"copy-rows", Guard::kOfOperation};
 inline constexpr Step<ImportOrder> kAnalyzeImport{"analyze-import", Guard::kOfOperation};

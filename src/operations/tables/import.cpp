@@ -8,6 +8,7 @@
 #include "operations/tables/import.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>
+#include <ranges>
 
 #include "checks/consumers.hpp"
 #include "checks/words.hpp"
@@ -125,6 +126,23 @@ Rows take_settings_of_source() {
   return patch_configuration("settings", settings_of_source).when([](const Turn& turn) {
     return !turn.as<Import>().settings.empty();
   });
+}
+
+bool compares_hba(const Turn& turn) {
+  return turn.as<Import>().compares_hba();
+}
+
+void note_lines_of_source(Turn& turn) {
+  json::object& lists = turn.operation.unwritten.options = {};
+  for (const auto& [key, lines] : encode(turn.result(step::kReadSourceHba))) {
+    if (!lines.as_array().empty()) lists[key] = lines;
+  }
+}
+
+Rows take_hba_of_source() {
+  const auto patch = [](const Turn& turn) { return json::object{{"postgresql", turn.operation.unwritten.options}}; };
+  return Rows{ask_leader(step::kReadSourceHba).then(note_lines_of_source), patch_configuration("hba", patch)}.when(
+      compares_hba);
 }
 
 Rows ask_leader_and_warn(Step<ImportOrder, Remarks> step) {
@@ -260,6 +278,24 @@ void take_comparison(Turn& turn) {
   turn.say(comparison.summary);
   if (import.open == Side::kTarget && !import.is_superuser)
     turn.say("The source has its own passwords. Any that you have changed here, change there too.");
+}
+
+void require_same_clients(Turn& turn) {
+  std::map<std::string, Words> members;  // by the difference
+  for (const auto& [name, differences] : turn.results(step::kCompareHba)) {
+    for (const std::string& line : differences.lines) members[line].push_back(name);
+  }
+  if (members.empty()) return;
+  std::string text = "pg_hba differs. Change it on either side, or add --keep-hba:";
+  for (const auto& [line, names] : members | std::views::take(kMostDifferences))
+    text += fmt::format("\n  {}: {}", joined(names, ", "), line);
+  refuse_cut(turn, text);
+}
+
+Rows compare_hba() {
+  return ask(step::kCompareHba, Whom{"all members", running_members}, order_of)
+      .then(require_same_clients)
+      .when(compares_hba);
 }
 
 void require_proof(Turn& turn) {
@@ -423,6 +459,7 @@ bool give_import_new_task(const Word& word, Turn& turn) {
   using What = Word::What;
   auto& import = turn.as<Import>();
   const bool finishes = word.finishes.value_or(false);
+  import.trusted_roles.append_range(without(word.trusted_roles, import.trusted_roles));
   if (word.what == What::kGoOn && !finishes) return false;
   if (is_in_pause(turn.operation) && !word.without_source)
     throw Failure("a cut is holding the clients. It goes on by itself: {matriarch} operation follow");
@@ -442,9 +479,10 @@ bool give_import_new_task(const Word& word, Turn& turn) {
   const Task task =
       finishes ? Task::kFinish : task_that_opens(word.what == What::kCut ? Side::kTarget : Side::kSource, turn);
   import.move_clients = word.move_clients.value_or(import.move_clients);
+  import.keeps_hba |= word.keeps_hba;
   import.has_way_back &= !word.without_way_back;
   const bool asks_for_more =
-      !word.copy_anew.empty() || !without(word.without_standbys, import.without_standbys).empty();
+      word.keeps_hba || !word.copy_anew.empty() || !without(word.without_standbys, import.without_standbys).empty();
   if (task == import.task && task != Task::kFollow && !asks_for_more) return true;  // it goes on where it is
   import.without_standbys = word.without_standbys;
   import.copy_anew = word.copy_anew;
@@ -485,8 +523,13 @@ Table import_table() {
                }),
                .applies = kCopies,
                .needs_command = [](const Operation&) { return true; }},
-              {kForward, kPrepare, "copy the settings, the roles and the schemas",
-               Rows{take_settings_of_source(), ask_leader(step::kCopyDefinitions)}, kCopies},
+              // pg_hba comes last: a `trust` line must not admit anybody to a database that is not closed yet.
+              {.way = kForward,
+               .phase = kPrepare,
+               .says = "copy the settings, the roles, the schemas and pg_hba",
+               .rows = Rows{take_settings_of_source(), ask_leader(step::kCopyDefinitions), take_hba_of_source()},
+               .applies = kCopies,
+               .begins_anew = true},
               {kForward, kEnrol, "publish the source's tables", ask_leader_and_warn(step::kPublish), kCopies},
               {kForward, kCopy, "copy the rows, build the indexes, and subscribe to the changes",
                ask_leader(step::kCopyRows), kCopies},
@@ -501,7 +544,7 @@ Table import_table() {
 
               {kForward, kVerify, "compare the roles, the schemas and every row",
                Rows{act("synchronous", require_synchronous_mode), turn_replication(), ask_leader(step::kWatchImport),
-                    await("await-slots", are_slots_kept, 1min, without_slots).when(leads_here),
+                    compare_hba(), await("await-slots", are_slots_kept, 1min, without_slots).when(leads_here),
                     ask_leader(step::kTryWayBack).when(has_way_back).when(leads_here),
                     change_list_of_poolers(step::kListPoolers).when(leads_here),
                     ask_leader(step::kCompareSides).then(take_comparison)}

@@ -15,7 +15,8 @@ struct Word {
   // Of an import.
   std::optional<std::string> move_clients = {};
   bool without_way_back = false, without_source = false;
-  Words without_standbys = {}, copy_anew = {};
+  Words without_standbys = {}, copy_anew = {}, trusted_roles = {};
+  bool keeps_hba = false;
 };
 
 }  // namespace matriarch::operations

@@ -1,5 +1,6 @@
 """A plain server with a shop in it, a new cluster to import that into, and a client that writes to whichever lets it."""
 import contextlib
+import copy
 import subprocess
 import threading
 import time
@@ -69,8 +70,10 @@ class Source:
     def __init__(self, herd, version=None, is_hosted=False, databases=("shop",), place=None):
         self.programs, self.port = programs_of(version), herd.ports.take()
         self.directory = system.owned_directory((place or herd.work) / "source")
-        self.log = self.directory / "log"
+        self.log, self.hba = self.directory / "log", self.directory / "data/pg_hba.conf"
         self.run("initdb", "-D", "data", "-N", "-U", "postgres", "-E", "UTF8", "--auth-local=trust", "--auth-host=scram-sha-256")
+        with self.hba.open("a") as lines:
+            lines.write("host all all all scram-sha-256\n")
         self.start()
         rights = "REPLICATION IN ROLE app, pg_signal_backend" if is_hosted else "SUPERUSER"
         self.run("psql", "-h", self.directory, "-p", self.port, "-U", "postgres", "-c", f"ALTER ROLE postgres PASSWORD '{PASSWORDS['superuser']}'")
@@ -113,6 +116,13 @@ class Target(DayTwo):
             node.extra["postgresql"] = {"bin_dir": str(programs_of(version))}
         self.password_file = self.work / "password"
         self.password_file.write_text(SECRET + "\n")
+
+    def share_hba(self):
+        """Before the start: the nodes' pg_hba goes into the shared configuration, where `create` puts it."""
+        for node in self.nodes:
+            tree = copy.deepcopy(node.settings())
+            tree["bootstrap"]["dcs"]["postgresql"]["pg_hba"] = tree["postgresql"].pop("pg_hba")
+            node.settings = lambda tree=tree: tree
 
     def start(self, deadline_s=60):
         super(DayTwo, self).start(deadline_s)
@@ -184,15 +194,17 @@ class Customer(threading.Thread):
 
 
 @contextlib.contextmanager
-def sides(build, size=2, version=None, source_version=None, **source):
+def sides(build, size=2, version=None, source_version=None, shares_hba=False, **source):
     with Target(build, size, version) as target:
         plain = Source(target, source_version, **source)
+        if shares_hba:
+            target.share_hba()
         target.start()
         yield plain, target
 
 
-def start(source, target):
-    return target.do("import", "start", *target.naming(source), "--force")
+def start(source, target, *options):
+    return target.do("import", "start", *target.naming(source), *options, "--force")
 
 
 def await_finding(target, code):

@@ -26,6 +26,7 @@ CREATE FUNCTION gate() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
 CREATE TABLE early (n int); CREATE INDEX ON early (n); INSERT INTO early SELECT 0 FROM generate_series(1, 50000);
 CREATE TABLE late (n int CHECK (n <> -1 OR gate()), more_than_sockets_hold char(600) DEFAULT ''); CREATE INDEX ON late (n);
 INSERT INTO late VALUES (-1); INSERT INTO late TABLE early"""
+TRUST = "--trust-functions-of", "app"
 UNUSABLE_INDEXES = "SELECT indexrelid::regclass FROM pg_index WHERE NOT (indisvalid AND indisready)"
 
 
@@ -100,7 +101,7 @@ def test_after_a_power_cut_the_finished_tables_stay_and_no_change_comes_twice(bu
             system.check("sync", "-f", place)
             target.start()
             with Customer(source, target) as customer, rows_without_key(source):
-                command = target.until_step(4, "import", "start", *target.naming(source), "--force")
+                command = target.until_step(4, "import", "start", *target.naming(source), *TRUST, "--force")
                 assert any("1 of 8 tables are left" in line for line in command.stdout)
                 written_by = "SELECT DISTINCT xmin FROM early WHERE n = 0"
                 before = target.ask(written_by)
@@ -122,7 +123,7 @@ def test_after_a_power_cut_the_finished_tables_stay_and_no_change_comes_twice(bu
                 with contextlib.suppress(subprocess.TimeoutExpired):
                     print(command.communicate(timeout=120)[0])
                 target.wait_healthy()
-                start(source, target)
+                start(source, target, *TRUST)
                 assert target.ask(written_by) == before and target.ask("SELECT count(DISTINCT as_of) FROM matriarch_import.copied") == [(2,)]
                 target.do("import", "cut", "--force")
             customer.assert_all_on(target)
@@ -144,7 +145,7 @@ def held_in_the_copy(source, target, *options, scale=3):
     At scale 1 both are in one job, so that the index of `parent` is not built yet."""
     source.ask("CREATE ROLE gate")
     source.ask(GATED.format(port=source.port).replace("char(600)", f"char({115 * scale})") + ";" + FAMILY.format(rows=40000 * scale), user="app")
-    command = target.until_step(4, "import", "start", *target.naming(source), "--force", *options)
+    command = target.until_step(4, "import", "start", *target.naming(source), *TRUST, "--force", *options)
     system.wait_until(lambda: target.ask("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), 60, "the copy is at the gate")
     yield command
     for side in (source, target):
@@ -210,7 +211,7 @@ def test_a_truncate_between_our_copy_of_a_parent_and_the_subscriptions_of_its_ch
     with sides(build, version=17) as (source, target):
         source.ask(GATED.format(port=source.port) + ";" + FAMILY.format(rows=10), user="app")
         target.do("edit-config", "--force", "-p", "max_sync_workers_per_subscription=0")
-        command = target.until_step(4, "import", "start", *target.naming(source), "--force")
+        command = target.until_step(4, "import", "start", *target.naming(source), *TRUST, "--force")
         system.wait_until(lambda: target.ask("SELECT 1 FROM pg_subscription"), 60, "our copy has ended")
         source.ask("TRUNCATE parent, late; INSERT INTO parent VALUES (1); INSERT INTO late VALUES (1, '', 1)")
         target.do("edit-config", "--force", "-p", "max_sync_workers_per_subscription=2")
@@ -248,7 +249,7 @@ def test_half_a_copy_is_not_offered_for_a_lost_source(build):
     with sides(build) as (source, target):
         source.ask("CREATE ROLE gate")
         source.ask(GATED.format(port=source.port), user="app")
-        command = target.until_step(4, "import", "start", *target.naming(source), "--force")
+        command = target.until_step(4, "import", "start", *target.naming(source), *TRUST, "--force")
         system.wait_until(lambda: target.ask("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), 60, "the copy is at the gate")
         source.crash()
         said = target.do("import", "back", "--without-source", "--force")

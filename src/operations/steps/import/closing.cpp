@@ -34,6 +34,14 @@ constexpr std::string_view kSessionsOfRoles = R"(
 SELECT DISTINCT usename FROM pg_stat_activity WHERE datname = ANY ({}) AND usename = ANY ({}) AND usename !~ '{}'
   AND coalesce(backend_type, 'client backend') = 'client backend' AND application_name !~ '^(Matriarch|Patroni)')";
 
+// Rows of a transaction and its role. pg_locks and backend_xid need no pg_read_all_stats. A provider's transaction
+// counts only if it has written.
+constexpr std::string_view kOpenTransactions = R"(
+SELECT virtualxid, usename FROM pg_stat_activity JOIN pg_locks USING (pid)
+WHERE locktype = 'virtualxid' AND virtualxid = virtualtransaction AND datname = ANY ({})
+  AND (usename = ANY ({}) OR usename ~ '{}' AND backend_xid IS NOT NULL)
+  AND coalesce(backend_type, 'client backend') = 'client backend' AND application_name !~ '^(Matriarch|Patroni)')";
+
 constexpr std::string_view kHasReceived = R"(
 SELECT FROM pg_stat_subscription WHERE subname = '{}' AND relid IS NULL AND received_lsn >= '{}')";
 
@@ -64,6 +72,23 @@ void end_all_sessions(const Sides& sides, Session& server, const system::Wait& p
     if (end_sessions(server, sides.order.databases) == 0 && !may_be_on_the_way) return;
     if (pause.is_over()) throw Failure(fmt::format("sessions at {} have not ended", title_of(sides.order.open)));
   }
+}
+
+// The sessions of these roles may stay, but a transaction of theirs could commit after the cutover. A monitor's query
+// has ended after a moment.
+Words roles_in_transactions(const Sides& sides, Session& server) {
+  const std::string query =
+      fmt::format(kOpenTransactions, sql_array(sides.order.databases), sql_array(sides.order.may_stay), kOfProvider);
+  std::vector<Words> open = server.ask(query);
+  for (system::Wait wait(300ms, 10ms); !open.empty() && wait.again();) {
+    const std::vector<Words> now = server.ask(query);
+    std::erase_if(open, [&](const Words& one) { return !std::ranges::contains(now, one); });
+  }
+  Words roles;
+  for (const Words& one : open) {
+    if (!has(roles, one[1])) roles.push_back(one[1]);
+  }
+  return roles;
 }
 
 struct LastWords {
@@ -149,6 +174,10 @@ std::string why_not_closable(const Sides& sides, Session& server) {
         "{} has sessions of {}, which cannot be locked out. End them, and let applications log in as other roles",
         title_of(sides.order.open), some_of(in));
   }
+  if (const Words busy = roles_in_transactions(sides, server); !busy.empty())
+    return fmt::format(
+        "{} has open transactions of {}, which could commit after the cutover. Commit them or roll them back",
+        title_of(sides.order.open), some_of(busy));
   const Words prepared =
       server.ask_column(fmt::format("SELECT gid FROM pg_prepared_xacts WHERE database = ANY ({})", databases));
   if (prepared.empty()) return {};

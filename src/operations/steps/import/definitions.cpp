@@ -9,7 +9,9 @@
 
 #include "model/routers.hpp"
 #include "node_files/passwords.hpp"
+#include "operations/steps/import/client_access.hpp"
 #include "operations/steps/import/closing.hpp"
+#include "operations/steps/import/users_code.hpp"
 #include "operations/steps/router_steps.hpp"
 #include "postgres/formats/text.hpp"
 #include "system/file.hpp"
@@ -136,10 +138,12 @@ void copy_roles_and_properties(Sides& sides, Session& target, const Words& datab
   target.ask(joined(not_among(wanted, roles_and_databases(sides, target, databases)), ";\n"));
 }
 
-void restore_schema(const Database& database, const std::string& into) {
+void restore_schema(Database& database, const std::string& into) {
   const Scratch scratch;
   const fs::path file = scratch.path() / "schema.sql";
   must(system::write_atomically(file, dump_schema(database.sides, Side::kSource, database.name)));
+  // The source may have got a function since the check.
+  if (const std::string why = why_code_is_untrusted(database, Side::kSource); !why.empty()) throw Failure(why);
   const std::string failure = failure_of([&] {
     run({database.sides.node.bin_dir() / "psql", "--no-password", "--no-psqlrc", "--quiet", "--set=ON_ERROR_STOP=1",
          "--dbname=" + database.sides.for_program(Side::kTarget, into, scratch), "--file=" + file.string()});
@@ -365,7 +369,7 @@ std::string stamp_of_definitions(Sides& sides) {
   // Those of the closed side change when we copy them.
   if (sides.is_superuser(sides.order.open))
     stamps += first.open().ask_one("SELECT sum(hashtextextended(rolpassword, oid::bigint)) FROM pg_authid");
-  return node_files::mark_of(stamps);
+  return node_files::mark_of(stamps + stamp_of_hba(sides));
 }
 
 }  // namespace matriarch::operations::importing

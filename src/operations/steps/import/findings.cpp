@@ -39,7 +39,8 @@ GROUP BY name, relowner)"},
 
     {Topic::kObstacle,
      "{} is NOT VALID, and would be checked for every row that is copied. VALIDATE that constraint, or drop it", R"(
-SELECT conname FROM pg_constraint WHERE contype = 'c' AND NOT convalidated)"},
+SELECT conname FROM pg_constraint k
+WHERE contype IN ('c', 'n') AND NOT convalidated AND to_jsonb(k) ->> 'conenforced' IS DISTINCT FROM 'false')"},
 
     {Topic::kObstacle, "with the setting {}, replication would turn NULL in arrays into text. RESET it", R"(
 SELECT DISTINCT entry FROM pg_db_role_setting, unnest(setconfig) entry WHERE entry ~* '^array_nulls=(of|f|n|0)')"},

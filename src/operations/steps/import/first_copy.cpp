@@ -8,6 +8,7 @@
 #include "operations/steps/import/copy_plan.hpp"
 #include "operations/steps/import/replication.hpp"
 #include "operations/steps/import/slots.hpp"
+#include "operations/steps/import/users_code.hpp"
 #include "operations/steps/import/work_pool.hpp"
 
 namespace matriarch::operations::importing {
@@ -48,28 +49,6 @@ SELECT c.oid::regclass,
   c.oid IN (SELECT indrelid FROM pg_index WHERE indexprs IS NOT NULL OR indpred IS NOT NULL),
   pg_relation_size(c.oid) > 0
 FROM pg_class c WHERE relkind = 'r' AND relpersistence = 'p' AND c.oid >= 16384)";
-
-// A row for these is checked or completed by a function that anybody may have written. From version 16 on a
-// subscription runs that as the table's owner, while our COPY would run it as the superuser.
-constexpr const char* kTablesThatRunUsersCode = R"(
-WITH RECURSIVE uses (catalog, object, used_catalog, used) AS MATERIALIZED (
-  SELECT classid, objid, refclassid, refobjid FROM pg_depend WHERE refobjid >= 16384 AND (
-    classid = ANY ('{pg_type, pg_operator, pg_cast}'::regclass[])
-    OR classid = 'pg_class'::regclass AND (refclassid <> classid OR objsubid > 0)
-    OR classid = 'pg_attrdef'::regclass AND objid IN (SELECT d.oid FROM pg_attrdef d JOIN pg_attribute
-      ON attrelid = adrelid AND attnum = adnum AND attgenerated <> '')
-    OR classid = 'pg_constraint'::regclass AND refclassid <> 'pg_class'::regclass)
-  UNION ALL SELECT 'pg_class'::regclass, conrelid, tableoid, oid FROM pg_constraint WHERE contype = 'c'
-  UNION ALL SELECT 'pg_type'::regclass, contypid, tableoid, oid FROM pg_constraint WHERE contype = 'c'
-  UNION ALL SELECT 'pg_class'::regclass, adrelid, tableoid, oid FROM pg_attrdef
-  UNION ALL SELECT 'pg_type'::regclass, reltype, tableoid, oid FROM pg_class WHERE relkind = 'c'
-  UNION ALL SELECT 'pg_class'::regclass, inhrelid, 'pg_class'::regclass, inhparent FROM pg_inherits),
-runs_code (catalog, object) AS (
-  SELECT p.tableoid, p.oid FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE lanpltrusted AND p.oid >= 16384
-    AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = p.tableoid AND objid = p.oid AND deptype = 'e')
-  UNION SELECT uses.catalog, uses.object FROM runs_code r JOIN uses ON used_catalog = r.catalog AND used = r.object)
-SELECT object::regclass FROM runs_code
-WHERE catalog = 'pg_class'::regclass AND current_setting('server_version_num')::int >= 160000)";
 
 constexpr std::string_view kSuspendedIndexes = R"(
 SELECT indexrelid::regclass FROM pg_index WHERE NOT indisready AND indrelid = {}::regclass)";
@@ -223,7 +202,7 @@ void survey(DatabaseInWork& work) {
   const auto names_from = [&](const char* query) { return std::set(std::from_range, here.ask_column(query)); };
   const auto copied = names_from("SELECT name FROM matriarch_import.copied");
   const auto without_indexes = names_from(kCopiedWithSuspendedIndexes);
-  const auto left_to_subscription = names_from(kTablesThatRunUsersCode);
+  const std::set left_to_subscription(std::from_range, tables_that_run_users_code(database));
   std::map<std::string, Words> facts_here;
   for (const Words& row : here.ask(kTablesHere)) facts_here[row[0]] = row;
   for (const Words& row : database.open().ask(kPublishedTables)) {

@@ -1,4 +1,5 @@
 // The steps of an import, in the order of its table.
+#include "operations/steps/import/client_access.hpp"
 #include "operations/steps/import/closing.hpp"
 #include "operations/steps/import/comparison.hpp"
 #include "operations/steps/import/definitions.hpp"
@@ -103,6 +104,9 @@ Words differences_without_rows(Sides& sides) {
   if (found.empty()) found = compare_definitions(sides);
   if (!found.empty()) return found;
   if (const std::string why = why_settings_differ(sides); !why.empty()) return {why};
+  // All members have just been asked. This is for a change since, which the stamp would not show.
+  if (sides.order.compares_hba()) found = compare_hba(sides).lines;
+  if (!found.empty()) return found;
   if (const Words roles = copy_passwords(sides); !roles.empty())
     return {fmt::format("{} could not log in here. Set a password for each, as by psql's \\password", some_of(roles))};
   return {};
@@ -266,6 +270,8 @@ std::vector<StepWork> import_steps() {
           {step::kCheckMemberForImport, check_member},
           {step::kKeepSourcePassword, with_sides<&Sides::keep_passwords>},
           {step::kCopyDefinitions, with_sides<prepare_target>},
+          {step::kReadSourceHba, with_sides<lines_to_take>},
+          {step::kCompareHba, with_sides<compare_hba>},
           {step::kPublish, with_sides<publish_source>},
           {step::kCopyRows, with_sides<copy_and_subscribe>},
           {step::kAnalyzeImport, with_sides<importing::analyze>},

@@ -4,6 +4,7 @@
 
 #include "checks/words.hpp"
 #include "node_files/node_file.hpp"
+#include "operations/steps/import/client_access.hpp"
 #include "operations/steps/import/closing.hpp"
 #include "operations/steps/import/definitions.hpp"
 #include "operations/steps/import/findings.hpp"
@@ -11,17 +12,21 @@
 #include "operations/steps/import/replication.hpp"
 #include "operations/steps/import/source_cluster.hpp"
 #include "operations/steps/import/standbys.hpp"
+#include "operations/steps/import/users_code.hpp"
+#include "operations/steps/sandbox.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations::importing {
 namespace {
+
+constexpr const char* kInsufficientPrivilege = "42501";
 
 constexpr std::string_view kWithFullIdentity = R"(
 SELECT name FROM imported WHERE relreplident = 'f' OR NOT has_identity AND spare_key IS NULL ORDER BY 1)";
 
 // Expressions that are computed for each new row, and call a function of the site that has no search_path of its own.
 constexpr std::string_view kComputedByFunctions = R"(
-SELECT name, expression, string_agg(DISTINCT p.oid::regprocedure::text, ', ') FROM (
+SELECT name, expression, string_agg(DISTINCT p.oid::regprocedure::text, ', '), relowner::regrole FROM (
   SELECT conrelid, 'pg_constraint'::regclass, oid, pg_get_expr(conbin, conrelid) FROM pg_constraint WHERE contype = 'c'
   UNION ALL SELECT indrelid, 'pg_class'::regclass, indexrelid,
     concat_ws(', ', pg_get_expr(indexprs, indrelid), pg_get_expr(indpred, indrelid)) FROM pg_index
@@ -29,7 +34,7 @@ SELECT name, expression, string_agg(DISTINCT p.oid::regprocedure::text, ', ') FR
     JOIN pg_attribute ON attrelid = adrelid AND attnum = adnum AND attgenerated <> ''
 ) computed (of_table, catalog, object, expression) JOIN imported i ON i.oid = of_table
 JOIN pg_depend ON classid = catalog AND objid = object AND refclassid = 'pg_proc'::regclass
-JOIN pg_proc p ON p.oid = refobjid AND coalesce(proconfig::text, '') !~ 'search_path=' GROUP BY 1, 2)";
+JOIN pg_proc p ON p.oid = refobjid AND coalesce(proconfig::text, '') !~ 'search_path=' GROUP BY 1, 2, 4)";
 
 // Tables of extensions that we cannot publish, each with the condition for the rows that users have added.
 constexpr std::string_view kTablesOfProvider = R"(
@@ -85,6 +90,22 @@ std::string refusal_of(Session& session, const std::string& query) {
   }
 }
 
+// The same for a query that calls functions of `owner`. A superuser lends them only that role's privileges, so that a
+// missing privilege says nothing about the copy.
+std::string refusal_as_owner(Session& session, const std::string& owner, const std::string& query) {
+  if (session.ask_one("SHOW is_superuser") != "on") return refusal_of(session, query);
+  std::string refusal;
+  session.ask("BEGIN");
+  try {
+    Sandbox(session, owner).run("SET LOCAL transaction_read_only = on; " + query);
+  } catch (const QueryFailed& failure) {
+    if (failure.sqlstate.empty()) throw;
+    if (failure.sqlstate != kInsufficientPrivilege) refusal = failure.what();
+  }
+  session.ask("ROLLBACK");
+  return refusal;
+}
+
 std::int64_t number_from(Session& session, const std::string& expression) {
   return std::stoll(session.ask_one("SELECT " + expression));
 }
@@ -100,6 +121,7 @@ Words databases_in_use(const Sides& sides, Side side, Session& server) {
 // Reads the source by its connection string alone, and completes the plan.
 void make_plan(const Node& node, ImportOrder& order, ImportFindings& found) {
   Session source(Sides(node, order).remote_login(Side::kSource, {}));
+  source.ask("SET search_path = pg_catalog");  // or an operator of any role could take the place of a built-in one
   order.source_version = source.connection().server_version();
   Session target(node.login());
   const int version = target.connection().server_version();
@@ -112,6 +134,7 @@ void make_plan(const Node& node, ImportOrder& order, ImportFindings& found) {
   if (source.ask_one("SELECT pg_is_in_recovery()") == "t") throw Failure("--from leads to a standby: name the primary");
   order.is_superuser = source.ask_one("SHOW is_superuser") == "on";
   order.has_way_back = source.ask_one(std::string(kMaySubscribe)) == "t";
+  order.has_unlimited_slots = source.ask_one("SHOW max_slot_wal_keep_size") == "-1";
 
   const Words all = databases_of_users(source);
   if (const Words unknown = without(order.databases, all); !unknown.empty())
@@ -135,6 +158,8 @@ void make_plan(const Node& node, ImportOrder& order, ImportFindings& found) {
   const Words roles = source.ask_column("SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_'");
   if (const Words unknown = without(order.left_out, roles); !unknown.empty())
     throw Failure("--leave-out: the source has no role " + joined(unknown, ", "));
+  if (const Words unknown = without(order.trusted_roles, roles); !unknown.empty())
+    throw Failure("--trust-functions-of: the source has no role " + joined(unknown, ", "));
   order.may_stay = order.left_out;
   std::ranges::copy(without(source.ask_column(fmt::format(kRolesAboveUs, kOfProvider)), order.left_out),
                     std::back_inserter(order.left_out));
@@ -235,6 +260,9 @@ void check_database(Database& database, ImportFindings& found) {
   add_findings(database, Side::kSource, Topic::kLoss, found.losses);
   add_findings(database, Side::kSource, Topic::kChange, found.changes);
   add_findings(database, Side::kSource, Topic::kNote, found.notes);
+  if (const Words functions = users_functions(database, Side::kSource).as_owner; !functions.empty())
+    found.notes.push_back(
+        fmt::format("{}: these functions run as the owner of their table: {}", database.name, some_of(functions)));
 }
 
 void check_databases(Sides& sides, ImportFindings& found) {
@@ -267,8 +295,11 @@ void describe_changes(Sides& sides, ImportFindings& found) {
     found.notes.emplace_back(
         "There is no way back after the cut. That needs a superuser at the source, or from PostgreSQL 16 on the role "
         "pg_create_subscription.");
-  found.losses.emplace_back(
-      "pg_hba, and the server's settings for memory, logs and the like: this cluster has its own");
+  if (order.has_unlimited_slots)
+    found.notes.emplace_back(
+        "Warning: the source has no max_slot_wal_keep_size. If this cluster is down for long, the import's slots fill "
+        "the source's disk with WAL. Set that limit there, and reload.");
+  found.losses.emplace_back("the server's settings for memory, logs and the like: this cluster has its own");
   found.losses.emplace_back(order.is_superuser ? "passwords that are stored as MD5: set them here before the cut"
                                                : "the passwords, which we cannot read: set them here before the cut");
   found.notes.push_back(fmt::format(
@@ -288,6 +319,7 @@ Words obstacles_in(Database& database, Side side) {
     lines.push_back(fmt::format(
         "{}: {} is a superuser here, so its views and functions would gain rights. Give these another owner: {}",
         database.name, superuser, joined(names, ", ")));
+  if (const std::string why = why_code_is_untrusted(database, side); !why.empty()) lines.push_back(why);
   if (!lines.empty()) return lines;  // what follows reads the tables
   for (const std::string& table : session.ask_column(kWithImportedTables + std::string(kWithFullIdentity))) {
     if (const std::string why = refusal_of(session, "EXPLAIN SELECT DISTINCT * FROM ONLY " + table); !why.empty())
@@ -296,7 +328,8 @@ Words obstacles_in(Database& database, Side side) {
   }
   // Replication runs without a search_path, as this session does.
   for (const Words& row : session.ask(kWithImportedTables + std::string(kComputedByFunctions))) {
-    if (const std::string why = refusal_of(session, fmt::format("SELECT {} FROM ONLY {} LIMIT 100", row[1], row[0]));
+    if (const std::string why =
+            refusal_as_owner(session, row[3], fmt::format("SELECT {} FROM ONLY {} LIMIT 100", row[1], row[0]));
         !why.empty())
       lines.push_back(fmt::format("{}: the copy of {} would fail ({}). Use ALTER FUNCTION {} SET search_path",
                                   database.name, row[0], why, row[2]));
@@ -349,6 +382,7 @@ ImportFindings check_import(const Node& node, const ImportOrder& asked) {
   found.plan = static_cast<const ImportPlan&>(order);
   found.plan.key = must(node_files::make_password());
   plan_settings(sides, found);
+  plan_hba(sides, found);
   return found;
 }
 

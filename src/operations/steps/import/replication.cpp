@@ -20,6 +20,8 @@ WITH imported AS (
      WHERE indrelid = c.oid AND indisunique AND indisvalid AND indimmediate AND indpred IS NULL AND indexprs IS NULL
        AND NOT EXISTS (SELECT FROM pg_attribute
          WHERE attrelid = c.oid AND attnum = ANY (indkey) AND (NOT attnotnull OR attgenerated <> ''))
+       AND NOT EXISTS (SELECT FROM pg_constraint
+         WHERE conrelid = c.oid AND contype = 'n' AND NOT convalidated AND conkey[1] = ANY (indkey))
      ORDER BY indnatts, i.relname LIMIT 1) AS spare_key
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN (SELECT objid, refobjid AS extension FROM pg_depend
     WHERE classid = 'pg_class'::regclass AND deptype = 'e') membership ON objid = c.oid
