@@ -23,6 +23,13 @@ SELECT format('WITH moved AS (DELETE FROM ONLY %s WHERE (%s) IS FALSE AND {rows}
 FROM pg_partition_tree({table}) JOIN pg_class c ON c.oid = relid
 WHERE relkind = 'r' AND pg_get_partition_constraintdef(relid) IS NOT NULL)";
 
+// An UPDATE recomputes a generated column only if it sets one of the column's inputs, or if the table has such a
+// trigger (ExecInitGenerated in nodeModifyTable.c). An input cannot always be set. The trigger does not fire in our
+// session.
+constexpr std::string_view kWithTrigger = R"(
+CREATE TRIGGER matriarch_upgrade BEFORE UPDATE ON {0} FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+{1}; DROP TRIGGER matriarch_upgrade ON {0})";
+
 // The tables that the repair of {0} writes to, as a condition for pg_class.
 constexpr std::string_view kWrittenTables =
     "oid = {0}::regclass OR {1} AND oid IN (SELECT relid FROM pg_partition_tree(pg_partition_root({0})))";
@@ -271,7 +278,10 @@ class DatabaseRepair {
       const std::string title = fmt::format("{} in the database {}", title_of(object), database_);
       tell_progress("checking " + title);
       try {
-        run_as_owner(session_, object, statements_for_rows(session_, object, "true"), "COMMIT");
+        Words statements = statements_for_rows(session_, object, "true");
+        if (kind == StaleKind::kGeneratedColumn)
+          statements.front() = fmt::format(kWithTrigger, object.table, statements.front());
+        run_as_owner(session_, object, statements, "COMMIT");
       } catch (const QueryFailed& failure) {
         if (failure.sqlstate.empty()) throw;
         if (kind == StaleKind::kCheck && failure.sqlstate == kCheckViolation)
