@@ -8,18 +8,26 @@ file(GLOB headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/build/headers-${archit
 
 # It runs in PostgreSQL, which has no sanitizer's runtime.
 set_directory_properties(PROPERTIES COMPILE_OPTIONS "" LINK_OPTIONS "")
+
+function(matriarch_server_module target headers)
+  add_library(${target} MODULE ${ARGN} matriarch_commits.c doubt.c pool_guard.c)
+  target_include_directories(${target} SYSTEM PRIVATE ${headers})
+  target_compile_definitions(${target} PRIVATE _GNU_SOURCE)
+  target_compile_options(${target} PRIVATE -Wall -Werror -fwrapv -fno-strict-aliasing -ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
+  # A symbol that the server lacks must fail the trial load, not a commit.
+  target_link_options(${target} PRIVATE LINKER:-z,now,--build-id)
+  # C11, since users also build it on their nodes, with the compiler of that system.
+  set_target_properties(${target} PROPERTIES PREFIX "" C_STANDARD 11 C_EXTENSIONS ON LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+endfunction()
+
 foreach(header IN LISTS headers)
   cmake_path(GET header PARENT_PATH directory)
   cmake_path(GET directory FILENAME version)
   set(library matriarch_commits-${version})
-  add_library(${library} MODULE matriarch_commits.c doubt.c pool_guard.c)
-  target_include_directories(${library} SYSTEM PRIVATE ${directory})
-  target_compile_definitions(${library} PRIVATE _GNU_SOURCE)
-  target_compile_options(${library} PRIVATE -Wall -fwrapv -fno-strict-aliasing -ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
-  # A symbol that the server lacks must fail the trial load, not a commit.
-  target_link_options(${library} PRIVATE LINKER:-z,now,--build-id)
-  # C11, since users also build it on their nodes, with the compiler of that system.
-  set_target_properties(${library} PROPERTIES PREFIX "" C_STANDARD 11 C_EXTENSIONS ON LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+  matriarch_server_module(${library} ${directory})
+  # For tests that start the server with the sanitizer's runtime in LD_PRELOAD.
+  matriarch_server_module(${library}-asan ${directory} EXCLUDE_FROM_ALL)
+  target_compile_options(${library}-asan PRIVATE -fsanitize=address -fno-omit-frame-pointer)
   add_dependencies(matriarch ${library})
   if(MATRIARCH_PORTABLE)
     file(STRINGS ${directory}/pg_config.h defined REGEX "^#define PG_VERSION \"")

@@ -82,9 +82,9 @@ static void on_transaction_event(XactEvent event, void* arg) {
 
 // These two wait before any transaction event. The end of their own transaction unblocks; in a block they are refused.
 static bool finishes_prepared_transaction(const Node* statement, ProcessUtilityContext context) {
-  const TransactionStmt* command = (const TransactionStmt*)statement;
+  const TransactionStmt* command = IsA(statement, TransactionStmt) ? castNode(TransactionStmt, statement) : NULL;
 
-  return IsA(statement, TransactionStmt) && context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock() &&
+  return command != NULL && context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock() &&
          (command->kind == TRANS_STMT_COMMIT_PREPARED || command->kind == TRANS_STMT_ROLLBACK_PREPARED);
 }
 

@@ -65,24 +65,34 @@ static bool is_same_text(const char* one, const char* other) {
   return strcmp(one != NULL ? one : "", other != NULL ? other : "") == 0;
 }
 
+// The part of a setting that depends on its type. It is found by the name and type of a member, so that
+// this fails to compile when PostgreSQL lays these structs out differently (guc_tables.h).
+#if PG_VERSION_NUM >= 190000
+#define TYPED_PART(setting, type) (&(setting)->type)
+#else
+#define TYPED_PART(setting, type)                                                  \
+  _Generic(((struct config##type*)NULL)->gen,                                      \
+      struct config_generic: (const struct config##type*)((const char*)(setting) - \
+                                                          offsetof(struct config##type, gen)))
+#endif
+
 // `masked`: the value that SET has given it before a SET LOCAL; NULL: the present one counts.
 static bool is_as_after_reset(const struct config_generic* setting, const union config_var_val* masked) {
-#define VALUE_AS(type, field) (masked != NULL ? masked->field : *((const struct type*)setting)->variable)
-#define RESET_AS(type) (((const struct type*)setting)->reset_val)
+#define VALUE_AS(type) (masked != NULL ? masked->type##val : *TYPED_PART(setting, _##type)->variable)
+#define RESET_AS(type) (TYPED_PART(setting, _##type)->reset_val)
   switch (setting->vartype) {
     case PGC_BOOL:
-      return VALUE_AS(config_bool, boolval) == RESET_AS(config_bool);
+      return VALUE_AS(bool) == RESET_AS(bool);
     case PGC_INT:
       // Drivers ask for 2 or 3, and all above 0 mean the shortest exact form.
-      if (strcmp(setting->name, "extra_float_digits") == 0 && RESET_AS(config_int) > 0)
-        return VALUE_AS(config_int, intval) > 0;
-      return VALUE_AS(config_int, intval) == RESET_AS(config_int);
+      if (strcmp(setting->name, "extra_float_digits") == 0 && RESET_AS(int) > 0) return VALUE_AS(int) > 0;
+      return VALUE_AS(int) == RESET_AS(int);
     case PGC_REAL:
-      return VALUE_AS(config_real, realval) == RESET_AS(config_real);
+      return VALUE_AS(real) == RESET_AS(real);
     case PGC_STRING:
-      return is_same_text(VALUE_AS(config_string, stringval), RESET_AS(config_string));
+      return is_same_text(VALUE_AS(string), RESET_AS(string));
     case PGC_ENUM:
-      return VALUE_AS(config_enum, enumval) == RESET_AS(config_enum);
+      return VALUE_AS(enum) == RESET_AS(enum);
   }
   return false;
 }
@@ -198,26 +208,26 @@ static void on_object_access(ObjectAccessType access, Oid catalog, Oid object, i
 // Each makes up for a fault of PgBouncer.
 static void watch_over_pool(const Node* statement, CommandDest destination) {
   // It takes no notice of a reset that has failed, and would give the session to the next client.
-  if (IsA(statement, DiscardStmt) && ((const DiscardStmt*)statement)->target == DISCARD_ALL)
+  if (IsA(statement, DiscardStmt) && castNode(DiscardStmt, statement)->target == DISCARD_ALL)
     ExitOnAnyError = is_resetting = true;
   // Before 1.21 it can take a connection away in the middle of a pipeline, with the BEGIN and what has followed.
   // Pipelines use the extended protocol, where a COMMIT has no destination (pquery.c, PortalRunMulti).
-  if (IsA(statement, TransactionStmt) && ((const TransactionStmt*)statement)->kind == TRANS_STMT_COMMIT &&
+  if (IsA(statement, TransactionStmt) && castNode(TransactionStmt, statement)->kind == TRANS_STMT_COMMIT &&
       destination == DestNone && !IsTransactionBlock())
     ereport(ERROR, (errcode(ERRCODE_NO_ACTIVE_SQL_TRANSACTION),
                     errmsg("there is no transaction to commit: the transaction pool may have lost its beginning")));
-  if (IsA(statement, CopyStmt) && ((const CopyStmt*)statement)->is_from) is_copying = true;
+  if (IsA(statement, CopyStmt) && castNode(CopyStmt, statement)->is_from) is_copying = true;
   if (is_resetting) is_held = false;
 }
 
 void guard_pooled_statement(const Node* statement, CommandDest destination) {
   if (kept_by_pool == NULL) return;
   watch_over_pool(statement, destination);
-  if (IsA(statement, VariableSetStmt) && !((const VariableSetStmt*)statement)->is_local) may_have_set = true;
+  if (IsA(statement, VariableSetStmt) && !castNode(VariableSetStmt, statement)->is_local) may_have_set = true;
   if (IsA(statement, ListenStmt)) refuse("LISTEN", "");
   if (IsA(statement, LoadStmt)) refuse("LOAD", "");
   if (IsA(statement, PrepareStmt)) refuse("a statement of PREPARE", "");
-  if (IsA(statement, DeclareCursorStmt) && (((const DeclareCursorStmt*)statement)->options & CURSOR_OPT_HOLD) != 0)
+  if (IsA(statement, DeclareCursorStmt) && (castNode(DeclareCursorStmt, statement)->options & CURSOR_OPT_HOLD) != 0)
     refuse("a cursor WITH HOLD", "A cursor inside a transaction works here. ");
 }
 

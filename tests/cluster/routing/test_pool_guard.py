@@ -33,8 +33,9 @@ def pooled(server):
 
 LASTING = ["SET ROLE tenant", "SET SESSION AUTHORIZATION tenant", "SET search_path = other", "SET app.tenant = 'anna'", "SET work_mem = '9MB'",
            "SELECT set_config('app.tenant', 'anna', false)", "SELECT become()", "DO 'BEGIN SET statement_timeout = 9000; END'",
-           "UPDATE pg_settings SET setting = 'off' WHERE name = 'jit'", "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL SERIALIZABLE",
+           "UPDATE pg_settings SET setting = 'off' WHERE name = 'enable_sort'", "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL SERIALIZABLE",
            "SET extra_float_digits = 0", "SET search_path = other; SET LOCAL search_path = DEFAULT",
+           "SET enable_seqscan = off", "SET random_page_cost = 2.5", "SET bytea_output = escape", "SET default_text_search_config = 'pg_catalog.german'",
            "SAVEPOINT s; SET ROLE tenant; RELEASE s",
            "CREATE TEMP TABLE t (n int)", "CREATE TEMP TABLE t (n int) ON COMMIT DELETE ROWS", "SELECT 1 INTO TEMP t", "CREATE TEMP SEQUENCE s",
            "CREATE FUNCTION pg_temp.f() RETURNS int LANGUAGE sql AS 'SELECT 1'",
@@ -54,7 +55,8 @@ def test_what_would_outlive_its_transaction_is_refused_and_commits_nothing(serve
     "SET LOCAL ROLE tenant", "SELECT set_config('app.tenant', 'anna', true)", "SET ROLE tenant; RESET ROLE", "RESET ALL",
     "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE, READ ONLY, DEFERRABLE", "SAVEPOINT s; SET ROLE tenant; ROLLBACK TO s",
     "SET application_name = 'shop'", "SET TIME ZONE 'Asia/Tokyo'", "SET extra_float_digits = 3", "SET client_min_messages = warning",
-    "SET jit = on", "CREATE TEMP TABLE t (id serial PRIMARY KEY, line text) ON COMMIT DROP", "SELECT briefly()",
+    "SET enable_seqscan = on", "SET statement_timeout = 0", "SET random_page_cost = 4", "SET bytea_output = hex", 'SET search_path = "$user", public',
+    "SET bytea_output = hex; SET LOCAL bytea_output = escape", "CREATE TEMP TABLE t (id serial PRIMARY KEY, line text) ON COMMIT DROP", "SELECT briefly()",
     "SELECT pg_advisory_xact_lock(1), pg_advisory_unlock_all()", "DECLARE c CURSOR FOR SELECT 1", "NOTIFY news"])
 def test_what_ends_with_its_transaction_or_is_kept_by_the_pool_passes(pooled, statement):
     for _ in range(2):
