@@ -108,26 +108,14 @@ LogMessage message_of_line(std::string_view line) {
 
 std::vector<LogMessage> messages_in_csvlog(std::string_view log) {
   // The manual, "Using CSV-Format Log Output".
-  enum : std::uint8_t {
-    kTime,
-    kUser,
-    kDatabase,
-    kPid,
-    kSeverity = 11,
-    kState,
-    kText,
-    kDetail,
-    kHint,
-    kContext = 18,
-    kStatement
-  };
+  enum : std::uint8_t { kTime, kUser, kDatabase, kPid, kSeverity = 11, kState, kText, kDetail, kHint, kStatement = 19 };
   std::vector<LogMessage> messages;
   while (!log.empty()) {
     const auto fields = take_csv_record(log);
     if (fields.size() <= kStatement) continue;
     messages.push_back({prefix_of(fields[kTime], fields[kPid], fields[kUser], fields[kDatabase]),
                         std::string(label_at_end_of(fields[kSeverity]).english), fields[kState], fields[kText],
-                        fields[kDetail], fields[kHint], !fields[kContext].empty() || !fields[kStatement].empty()});
+                        fields[kDetail], fields[kHint]});
   }
   return messages;
 }
@@ -142,8 +130,7 @@ std::vector<LogMessage> messages_in_jsonlog(std::string_view log) {
     const std::string pid = std::to_string(field_at<std::int64_t>(record, "pid"));
     messages.push_back({prefix_of(field("timestamp"), pid, field("user"), field("dbname")),
                         std::string(label_at_end_of(field("error_severity")).english), field("state_code"),
-                        field("message"), field("detail"), field("hint"),
-                        !field("context").empty() || !field("statement").empty()});
+                        field("message"), field("detail"), field("hint")});
   }
   return messages;
 }

@@ -11,7 +11,6 @@ struct LogMessage {
   std::string prefix = {};  // as log_line_prefix has made it. Of csvlog and jsonlog: "TIME [PID] USER@DATABASE "
   std::string label = {};   // in English: "FATAL", "DETAIL". Empty: this is no message
   std::string sqlstate = {}, text = {}, detail = {}, hint = {};
-  bool has_context = false;  // a CONTEXT or a STATEMENT
 };
 
 // Of a line of stderr, where DETAIL and HINT are messages of their own. A line that continues another is none.

@@ -1,5 +1,6 @@
 // PostgreSQL's log without the users' statements and values, for whoever is not an administrator of the cluster.
-// What the server says of itself stays, and so do the time and the severity of the rest.
+// Of each message the time, the pid and the severity stay, and as much of its text as is known
+// (model/known_log_messages.hpp).
 #pragma once
 
 #include <string>
@@ -7,7 +8,7 @@
 
 namespace matriarch::model {
 
-// Lines of other programs between the server's stay too, as in the journal, unless they could be pieces of a message.
+// Also for the journal. Lines of Matriarch, pgBackRest and systemd stay; any other line is left out.
 std::string stderr_without_statements(std::string_view log);
 // These give lines like those of stderr.
 std::string csvlog_without_statements(std::string_view log);

@@ -9,10 +9,42 @@ namespace matriarch::model {
 namespace {
 
 TEST(LogRedaction, KeepsWhatTheServerSaysOfItself) {
-  const std::string log =
-      "[7] LOG:  checkpoint starting: time\n[7] FATAL:  no \"room\"\n[7] DETAIL:  At all.\n[7] HINT:  Make some.\n"
-      "host matriarch[3]: INFO: promoted\n";
-  EXPECT_EQ(stderr_without_statements(log), log);
+  for (const std::string message :
+       {"LOG:  checkpoint starting: immediate force wait", "LOG:  redo starts at 0/2000028",
+        "LOG:  checkpoint complete: wrote 3 buffers (0.0%); 0 WAL file(s) added, 0 removed, 1 recycled; write=0.001 s",
+        "LOG:  started streaming WAL from primary at 0/3000000 on timeline 2",
+        "LOG:  server process (PID 77) was terminated by signal 11: Segmentation fault",
+        R"(LOG:  restored log file "000000010000000000000003" from archive)",
+        R"(PANIC:  could not write to file "pg_wal/xlogtemp.77": No space left on device)",
+        R"(FATAL:  could not access file "pg_cron": No such file or directory)", "HINT:  Check free disk space."}) {
+    const std::string line = "2030-03-04 10:00:00.123 UTC [7] " + message + "\n";
+    EXPECT_EQ(stderr_without_statements(line), line);
+  }
+}
+
+TEST(LogRedaction, KeepsTheLinesOfKnownProgramsAndNoOthers) {
+  const std::string known =
+      "2030-03-04T10:00:00.123456+0000 db1 matriarch[3]: 2030-03-04 10:00:00,123 INFO: promoted\n"
+      "2030-03-04T10:00:00.123456+0000 db1 matriarch[3]: guardian: fenced\n"
+      "2030-03-04T10:00:00.123456+0000 db1 systemd[1]: Started matriarch.service.\n"
+      "2030-03-04 10:00:00.123 P00   WARN: it is slow\nERROR: [082]: WAL segment was not archived\n";
+  EXPECT_EQ(stderr_without_statements(known), known);
+  for (const char* line :
+       {"+ curl -u secret", "secret INFO: x",
+        "2030-03-04T10:00:00.123456+0000 db1 matriarch[3]:     2030-03-04 10:00:00,123 INFO: secret"})
+    EXPECT_EQ(stderr_without_statements(line), "[left out]\n");
+}
+
+// As with log_error_verbosity = terse and a prefix without the user.
+TEST(LogRedaction, LeavesOutWhatNothingMarksAsAUsersText) {
+  for (const char* line :
+       {"[7] LOG:  cron job 1 starting: secret", R"([7] LOG:  parameter "app.key" changed to "secret")",
+        "user=a,db=b LOG:  durée : 1.0 ms, instruction : secret", "[7] FATAL:  secret", "[7] PANIC:  secret",
+        "[7] LOG:  checkpoint starting: secret", "[7] LOG:  redo starts at 4111222233334444",
+        R"([7] ERROR:  could not open file "/secret" for reading)", "app=secret [7] LOG:  shutting down",
+        "[7] FATAL:  out of memory\n[7] DETAIL:  secret"}) {
+    EXPECT_THAT(stderr_without_statements(line), testing::Not(testing::ContainsRegex("secret|4111")));
+  }
 }
 
 TEST(LogRedaction, LeavesOutStatementsAndValuesWhateverThePrefix) {
@@ -42,9 +74,9 @@ TEST(LogRedaction, LeavesOutWhatCodeSaysInAWorker) {
             "2030-03-04 10:00:00.123 UTC [7] LOG:  [left out]\n");
   EXPECT_EQ(jsonlog_without_statements(
                 R"({"timestamp":"T","pid":7,"error_severity":"LOG","message":"secret","statement":"secret"})"),
-            "T [7] LOG:  [left out]\n");
-  EXPECT_EQ(stderr_without_statements("[7] LOG:  starting\n[8] PANIC:  bad page\n[8] CONTEXT:  WAL redo\n"),
-            "[7] LOG:  starting\n[8] PANIC:  bad page\n[8] CONTEXT:  [left out]\n");
+            "[7] LOG:  [left out]\n");
+  EXPECT_EQ(stderr_without_statements("[8] PANIC:  invalid checkpoint record\n[8] CONTEXT:  WAL redo\n"),
+            "[8] PANIC:  invalid checkpoint record\n[8] CONTEXT:  [left out]\n");
 }
 
 TEST(LogRedaction, TakesOnlyTheMessageOfARecord) {
@@ -53,8 +85,8 @@ TEST(LogRedaction, TakesOnlyTheMessageOfARecord) {
             "2030-03-04 10:00:00.123 UTC [7] app@shop ERROR:  duplicate key [left out]\n");
   EXPECT_EQ(
       jsonlog_without_statements(
-          R"({"timestamp":"T","pid":7,"error_severity":"FATAL","message":"no room","application_name":"secret"})"),
-      "T [7] FATAL:  no room\n");
+          R"({"timestamp":"T","pid":7,"error_severity":"FATAL","message":"out of memory","application_name":"secret"})"),
+      "[7] FATAL:  out of memory\n");
 }
 
 // As Linux does it: the writer goes on at the end of a page, after others have written.
@@ -64,17 +96,12 @@ RC_GTEST_PROP(LogRedaction, NoPieceOfATornStatementStays, ()) {
   const auto word = *rc::gen::element<std::string>("secret ", "secret\n\t", "'secret: 1', ");
   while (message.size() < size) message += word;
   message += "\n";
-  const std::string others = "[8] FATAL:  no room\n[9] LOG:  checkpoint starting\n12:00 P00   WARN: it is slow\n";
+  const std::string others = "[8] FATAL:  out of memory\n[9] LOG:  shutting down\nP00   WARN: it is slow\n";
   std::string log;
   for (std::size_t at = 0; at < message.size(); at += 4'096) log += message.substr(at, 4'096) + others;
   const std::string kept = stderr_without_statements(log);
   RC_ASSERT(!kept.contains("ecret") && !kept.contains("secre"));
   RC_ASSERT(kept.ends_with(others));
-}
-
-TEST(LogRedaction, KeepsAnyLineOfAnotherProgramWhereNothingCanBeTorn) {
-  const std::string log = "[7] LOG:  starting\nSegmentation fault\n";
-  EXPECT_EQ(stderr_without_statements(log), log);
 }
 
 RC_GTEST_PROP(LogRedaction, NoStatementCanPassForAMessage, ()) {
