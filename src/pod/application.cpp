@@ -7,6 +7,7 @@
 #include "operations/steps/session.hpp"
 #include "pod/certificates.hpp"
 #include "pod/passwords.hpp"
+#include "pod/role_passwords.hpp"
 #include "postgres/logins/users.hpp"
 
 namespace matriarch::pod {
@@ -30,21 +31,17 @@ std::string password_of_owner(Pod& pod, const Application& app) {
   return password;
 }
 
-void make_owner(operations::Session& session, const model::Credentials& owner) {
+// Returns false if the owner's password is revoked.
+bool make_owner(Pod& pod, operations::Session& session, const model::Credentials& owner) {
   const auto found = session.ask(fmt::format(
       "SELECT rolpassword, pg_catalog.shobj_description(oid, 'pg_authid') FROM pg_catalog.pg_authid WHERE rolname = {}",
       sql_literal(owner.username)));
-  if (!found.empty() && node_files::verifies(found[0][0], owner.username, owner.password)) return;
-  const std::string mark = fmt::format("COMMENT ON ROLE {} IS {}", session.connection().identifier(owner.username),
-                                       sql_literal(kMarkOfOwner));
-  if (!found.empty() && found[0][1] != kMarkOfOwner)
-    throw Failure(
-        fmt::format("the role {} exists with another password. Name another app.owner, or hand it over by: {}",
-                    owner.username, mark));
-  session.ask("BEGIN");
-  session.await(postgres::make_role(session.connection(), owner, "", postgres::deadline_in(std::chrono::seconds(30))));
-  session.ask(mark + "; COMMIT");
-  say(fmt::format("the role {} has got the password of its Secret", owner.username));
+  if (found.empty() || found[0][1].starts_with(kMarkOfOwner))
+    return apply_password(pod, session, {owner, "password", kMarkOfOwner}, "");
+  if (node_files::verifies(found[0][0], owner.username, owner.password)) return true;
+  throw Failure(fmt::format(
+      "the role {} exists with another password. Name another app.owner, or hand it over by: COMMENT ON ROLE {} IS {}",
+      owner.username, session.connection().identifier(owner.username), sql_literal(kMarkOfOwner)));
 }
 
 void make_database(operations::Session& session, const Application& app) {
@@ -75,7 +72,7 @@ void follow_application(Pod& pod, const model::Settings& settings) {
   const model::Credentials owner{app.owner, password_of_owner(pod, app), {}};
   operations::Session session(own_login(settings));
   session.await(postgres::silence_logging(session.connection(), postgres::deadline_in(std::chrono::seconds(30))));
-  make_owner(session, owner);
+  const bool has_password = make_owner(pod, session, owner);
   make_database(session, app);
   const std::string host = fmt::format("{}.{}.svc", pod.release, pod.name_space);
   const auto url_of = [&](const std::string& service) {
@@ -94,6 +91,11 @@ void follow_application(Pod& pod, const model::Settings& settings) {
     if (!app.secret.empty()) wanted["password"] = owner.password;
     return wanted;
   });
+  if (!has_password) {
+    throw Failure(fmt::format(
+        "the password in the Secret {} was revoked by ALTER ROLE {}, and is not set again: put a new password there",
+        app.secret.empty() ? pod.release + "-app" : app.secret, app.owner));
+  }
 }
 
 }  // namespace matriarch::pod

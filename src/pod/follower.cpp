@@ -124,7 +124,7 @@ class Follower {
       note_for_founding(pod_, *cluster);
     });
     if (leader->role == "primary") {
-      attempt(store_passwords);
+      attempt([&] { store_passwords(pod_); });
       attempt([&] { follow_application(pod_, settings); });
       attempt([&] { remove_surplus_poolers(pod_, *cluster); });
     }

@@ -9,6 +9,7 @@
 #include "node_files/passwords.hpp"
 #include "operations/steps/session.hpp"
 #include "pod/node_file.hpp"
+#include "pod/role_passwords.hpp"
 #include "postgres/logins/users.hpp"
 #include "settings/yaml.hpp"
 
@@ -19,16 +20,23 @@ constexpr const char* kChangeFile = "passwords.json";
 constexpr const char* kPhaseAnnotation = "matriarch/passwords";  // the Secret's version, and the Pod's phase for it
 constexpr std::array kPasswordKeys{kApiUser, kApiPassword, kSuperuserPassword, kReplicationPassword, kStoreSecret};
 
-// What is missing is taken from this Pod's volume, so that a Secret which was deleted changes nothing.
+Secret passwords_of_user(Pod& pod) {
+  const std::string name = pod.values().passwords_secret;
+  return name.empty() ? Secret() : pod.api.secret(name);
+}
+
+// What is missing is taken from this Pod's volume, so that a Secret which was deleted changes nothing. A revoked
+// password counts as missing, so a new one is generated and rotated in.
 Secret wanted_passwords(Pod& pod, const Passwords& own) {
-  const std::string of_user = pod.values().passwords_secret;
-  const Secret given = of_user.empty() ? Secret() : pod.api.secret(of_user);
+  const Secret given = passwords_of_user(pod);
   return pod.api.fill(pod.release + "-passwords", [&](const Secret& present) {
     Texts wanted;
     for (const std::string key : kPasswordKeys) {
-      std::string& value = wanted[key] = given[key].empty() ? present[key] : given[key];
-      if (key == kSuperuserPassword || key == kReplicationPassword) value = without_line_end(value);
-      if (value.empty() && own.contains(key)) value = own.at(key);
+      std::string& value = wanted[key];
+      for (std::string candidate : {given[key], present[key], own.contains(key) ? own.at(key) : ""}) {
+        if (key == kSuperuserPassword || key == kReplicationPassword) candidate = without_line_end(candidate);
+        if (value.empty() && !is_revoked(pod, key, candidate)) value = candidate;
+      }
       if (value.empty()) value = key == kApiUser ? "operator" : must(node_files::make_password());
       if (own.contains(key) && own.at(key) != value &&
           (model::is_placeholder(value) || !node_files::is_fit_password(value)))
@@ -109,15 +117,32 @@ bool follow_passwords(Pod& pod, bool server_runs, const std::function<void()>& r
   return change != before;
 }
 
-void store_passwords() {
+void store_passwords(Pod& pod) {
   if (own_passwords().phase == PasswordChange::kAccepts) return;
   const model::Settings settings = own_settings();
-  operations::Session session(own_login(settings));
-  if (has_passwords(session, settings.postgresql)) return;
+  const model::PostgresSettings& own = settings.postgresql;
   const postgres::Deadline deadline = postgres::deadline_in(std::chrono::seconds(30));
-  session.await(postgres::make_superuser(session.connection(), settings.postgresql, deadline));
-  session.await(postgres::make_other_users(session.connection(), settings.postgresql, deadline));
-  say("the cluster's own roles have got the passwords of the Secret");
+  operations::Session session(own_login(settings));
+  session.await(postgres::silence_logging(session.connection(), deadline));
+  // A password that turns out to be revoked is replaced by the next call of follow_passwords().
+  const auto apply = [&](const model::Credentials& role, const char* key, const char* options) {
+    return apply_password(pod, session, {role, key, "matriarch: a role of the cluster"}, options);
+  };
+  apply(own.superuser, kSuperuserPassword, "SUPERUSER");
+  apply(own.replication, kReplicationPassword, "REPLICATION");
+  if (own.rewind) {
+    const bool may_be_new = !has_password(session, *own.rewind);
+    if (apply(*own.rewind, kReplicationPassword, "") && may_be_new)
+      session.await(postgres::grant_rewind(session.connection(), own.rewind->username, deadline));
+  }
+  const Secret given = passwords_of_user(pod);
+  for (const char* key : {kSuperuserPassword, kReplicationPassword}) {
+    if (!is_revoked(pod, key, without_line_end(given[key]))) continue;
+    throw Failure(fmt::format(
+        "{} of the Secret {} was revoked by ALTER ROLE. Until you change it there, the cluster uses a generated "
+        "password, which is in the Secret {}-passwords",
+        key, given.name, pod.release));
+  }
 }
 
 }  // namespace matriarch::pod

@@ -13,8 +13,8 @@ PasswordChange own_passwords();
 // whether the file has changed.
 bool follow_passwords(Pod& pod, bool server_runs, const std::function<void()>& reload);
 
-// On the primary: gives the roles the passwords that all Pods accept.
-void store_passwords();
+// On the primary: gives the roles the passwords that all Pods accept, and notices those that ALTER ROLE has revoked.
+void store_passwords(Pod& pod);
 
 // A file that was made with an editor, or with echo, ends in a line break that nobody means.
 std::string without_line_end(const std::string& password);

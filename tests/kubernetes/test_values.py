@@ -148,6 +148,37 @@ def test_changed_passwords_break_no_pod(main):
     assert "kubectl edit secret main-passwords" in main.try_matriarch("main-0", "rotate-password", "--force")
 
 
+def test_a_revoked_password_of_the_application_stays_revoked(main):
+    def status():
+        return main.try_matriarch(main.primary(), "status")
+    leaked = main.secret("app")
+    main.service().query("ALTER ROLE shop NOLOGIN PASSWORD 'by hand'")
+    until(lambda: "was revoked by ALTER ROLE" in status(), 90, "status names it")
+    assert "authentication failed" in as_application(main, leaked["url"])
+    main.change_secret("app", {"password": "after the leak"})
+    url = until(lambda: (now := main.secret("app")["url"]) != leaked["url"] and now, 60, "the URL follows the password")
+    assert "not permitted to log in" in as_application(main, url)
+    main.service().query("ALTER ROLE shop LOGIN")
+    main.change_secret("app", {"password": leaked["password"]})
+    until(lambda: main.secret("app")["url"] == leaked["url"] and "was revoked" in status(), 60, "the former Secret is back, as after a rollback")
+    assert "authentication failed" in as_application(main, leaked["url"]) and as_application(main, url) == ("shop", "Shop & Co")
+    main.change_secret("app", {"password": "after the leak"})
+    main.wait_content()
+
+
+def test_a_revoked_password_of_the_cluster_is_replaced_by_a_generated_one(main):
+    former, before = main.service(), main.secret("passwords")
+    former.query("ALTER ROLE replicator PASSWORD 'by hand'; ALTER ROLE postgres PASSWORD 'by hand'")
+    keys = "PATRONI_SUPERUSER_PASSWORD", "PATRONI_REPLICATION_PASSWORD"
+    until(lambda: all(main.secret("passwords")[key] not in (before[key], "by hand") for key in keys), 90, "both are generated")
+    until(lambda: "authentication failed" not in main.service().server(), 90, "the generated one works")
+    assert "authentication failed" in former.server()
+    until(lambda: "Until you change it there" in main.try_matriarch(main.primary(), "status"), 60, "status names the user's Secret")
+    main.install({"secrets": {"superuserPassword": "after-the-leak"}})
+    until(lambda: main.password() == "after-the-leak", 60, "the user's Secret counts again")
+    main.wait_content()
+
+
 def test_a_certificate_of_the_user_is_shown_and_renewed(main, tmp_path):
     def issue(name):
         run("openssl", "req", "-x509", "-nodes", f"-subj=/CN={name}", "-addext=subjectAltName=DNS:main.values.svc", f"-out={tmp_path}/tls.crt",

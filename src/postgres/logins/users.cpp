@@ -18,6 +18,15 @@ asio::awaitable<std::string> password_encryption(Connection& connection, Deadlin
   co_return method == "md5" ? method : std::string("scram-sha-256");
 }
 
+// " PASSWORD 'VERIFIER'"; empty without a password.
+asio::awaitable<ports::PostgresResult<std::string>> password_clause(Connection& connection, model::Credentials credentials, Deadline deadline) {
+  if (credentials.password.empty()) co_return std::string();
+  const std::string method = co_await password_encryption(connection, deadline);
+  const auto verifier = connection.encrypt_password(credentials.username, credentials.password, method);
+  if (!verifier) co_return failure(fmt::format("the password of {} could not be encrypted", credentials.username));
+  co_return " PASSWORD " + connection.literal(*verifier);
+}
+
 }  // namespace
 
 asio::awaitable<Outcome> silence_logging(Connection& connection, Deadline deadline) {
@@ -29,20 +38,22 @@ asio::awaitable<Outcome> silence_logging(Connection& connection, Deadline deadli
 }
 
 asio::awaitable<Outcome> make_role(Connection& connection, model::Credentials credentials, std::string options, Deadline deadline) {
-  std::string password;
-  if (!credentials.password.empty()) {
-    const std::string method = co_await password_encryption(connection, deadline);
-    const auto verifier = connection.encrypt_password(credentials.username, credentials.password, method);
-    if (!verifier) co_return failure(fmt::format("the password of {} could not be encrypted", credentials.username));
-    password = " PASSWORD " + connection.literal(*verifier);
-  }
+  const auto password = co_await password_clause(connection, credentials, deadline);
+  if (!password) co_return failure(password.error().what);
   const std::string role = connection.identifier(credentials.username);
-  const std::string with = fmt::format("ROLE {} WITH LOGIN {}{}", role, options, password);
+  const std::string with = fmt::format("ROLE {} WITH LOGIN {}{}", role, options, *password);
   std::string sql = fmt::format("DO $matriarch$ BEGIN IF EXISTS (SELECT 1 FROM pg_catalog.pg_authid WHERE rolname = {}) THEN ALTER {}; ELSE CREATE {}; END IF; END "
                                 "$matriarch$", connection.literal(credentials.username), with, with);
   const auto made = co_await run(connection, std::move(sql), deadline);
   if (!made) co_return failure(fmt::format("could not create the role {}: {}", credentials.username, made.error().what));
   co_return Outcome();
+}
+
+asio::awaitable<Outcome> set_password(Connection& connection, model::Credentials credentials, Deadline deadline) {
+  const auto password = co_await password_clause(connection, credentials, deadline);
+  if (!password) co_return failure(password.error().what);
+  std::string sql = "ALTER ROLE " + connection.identifier(credentials.username) + *password;
+  co_return co_await run(connection, std::move(sql), deadline);
 }
 
 asio::awaitable<Outcome> grant_rewind(Connection& connection, std::string role, Deadline deadline) {
