@@ -18,8 +18,12 @@ bootstrap:
       use_pg_rewind: true
       pg_hba:
         - local all all trust  # only this container has the socket
-        - host all all all scram-sha-256
-        - host replication replicator all scram-sha-256
+        - hostssl all all all scram-sha-256
+        - hostssl replication replicator all scram-sha-256
+      parameters:
+        ssl: 'on'
+        ssl_cert_file: /var/lib/postgresql/tls/server.crt  # self-signed, unless you put your own there
+        ssl_key_file: /var/lib/postgresql/tls/server.key
   initdb:
     - encoding: UTF8
     - locale: C.UTF-8

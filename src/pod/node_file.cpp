@@ -61,6 +61,9 @@ json::object fixed_by_chart(const Placement& place) {
 }  // namespace
 
 json::object node_file(json::object of_image, const Values& values, const Placement& place) {
+  // The image's self-signed certificate is for a container without the chart.
+  if (model::find_by_path(of_image, "bootstrap.dcs.postgresql.parameters") != nullptr)
+    of_image.at("bootstrap").at("dcs").at("postgresql").as_object().erase("parameters");
   for (const json::object& layer : {safe_defaults(values, place), values.node, fixed_by_chart(place)})
     model::merge_patch(of_image, layer);
   return of_image;

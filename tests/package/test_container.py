@@ -111,6 +111,11 @@ def test_commits_are_protected(podman, start):
     assert ask(podman, leader(podman, "db1"), "SHOW matriarch.commits_protected") == "on"
 
 
+def test_connections_are_encrypted(podman, start):
+    assert ask(podman, leader(podman, "db1"), "SELECT count(*) FROM pg_stat_ssl JOIN pg_stat_replication USING (pid) WHERE ssl") == "2"
+    assert "no encryption" in podman.type("podman exec db1 psql 'host=10.89.0.12 user=postgres password=secret sslmode=disable' -l 2>&1", may_fail=True)
+
+
 def test_the_health_check(podman, start):
     for number in (1, 2, 3):
         podman.type(f"podman healthcheck run db{number}")
