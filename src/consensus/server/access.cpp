@@ -4,7 +4,6 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
-#include <unistd.h>
 
 #include "consensus/membership/identity.hpp"
 
@@ -16,14 +15,15 @@ bool equal_in_constant_time(const std::string& a, const std::string& b) {
 }
 
 constexpr const char* kStranger =
-    "this port is open to root and to the user of Matriarch's service. Others, such as a Patroni node with this address in etcd3.hosts, need a "
+    "this port is open to root. Others, such as a Patroni node with this address in etcd3.hosts, need a "
     "client user: set embedded.client_username and embedded.client_password on the nodes of the store, and etcd3.username and .password there";
 
 }  // namespace
 
 std::optional<RpcError> Access::objection(const net::HttpRequest& request, const net::PeerInfo& peer) const {
   if (peer.is_unix || peer.has_client_certificate) return std::nullopt;
-  if (peer.user && (*peer.user == 0 || *peer.user == ::geteuid())) return std::nullopt;
+  // Not the service's user: PostgreSQL runs as that too, and an extension may let its clients send HTTP requests.
+  if (peer.user && *peer.user == 0) return std::nullopt;
   if (!user_) return RpcError{RpcCode::kPermissionDenied, kStranger};
   const auto token = net::find_header(request.headers, "authorization");
   if (!token || token->empty()) return RpcError{RpcCode::kInvalidArgument, "etcdserver: user name is empty"};

@@ -1,5 +1,5 @@
 // Who may use the client API: its keys say which commands the nodes run, so that whoever writes them is PostgreSQL's user. The Unix socket
-// needs no proof (its file mode is the proof), nor does root or the user that this process runs as; the kernel tells whose a connection within
+// needs no proof (its file mode is the proof), nor does root; the kernel tells whose a connection within
 // the machine is. Everybody else shows a certificate, where they are configured, or a token, got from the client user's name and password as in etcd.
 #pragma once
 

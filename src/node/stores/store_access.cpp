@@ -16,11 +16,9 @@ std::expected<net::RenewedTls, std::string> tls_of(const model::TlsFiles& files,
   return *context;
 }
 
-// The store lets root and its own user in without (consensus/server/access.hpp).
-bool must_log_in(const model::EmbeddedStoreSettings& embedded) {
+bool is_user_of(const model::EmbeddedStoreSettings& embedded) {
   struct stat directory {};
-  const bool is_its_user = ::stat(embedded.data_dir.c_str(), &directory) == 0 && directory.st_uid == ::geteuid();
-  return ::geteuid() != 0 && !is_its_user;
+  return ::stat(embedded.data_dir.c_str(), &directory) == 0 && directory.st_uid == ::geteuid();
 }
 
 }  // namespace
@@ -37,7 +35,9 @@ std::expected<store::etcd::ClientSettings, std::string> store_client_settings(co
       client.prefers_first = true;
     }
     // The port may lead to the store of another cluster. Only a file that names no node has nothing else.
-    if (embedded->client_port_if_free && !settings.name.empty()) {
+    // And without a certificate the port is not open to the service's user (consensus/server/access.hpp).
+    const bool needs_socket = !tls && ::geteuid() != 0 && (!run_directory.empty() || is_user_of(*embedded));
+    if (needs_socket || (embedded->client_port_if_free && !settings.name.empty())) {
       if (!run_directory.empty()) return client;
       for (const auto& directory : run_directories(settings)) client.endpoints.emplace_back(net::UnixEndpoint{store_socket(directory)});
       return client;
@@ -46,7 +46,7 @@ std::expected<store::etcd::ClientSettings, std::string> store_client_settings(co
       const std::string host = embedded->client_listen.host.empty() || embedded->client_listen.host == "*" || embedded->client_listen.host == "0.0.0.0" ? "127.0.0.1" : embedded->client_listen.host;
       client.endpoints.emplace_back(net::TcpEndpoint{.host = host, .port = embedded->client_listen.port, .tls = *context});
     }
-    if (run_directory.empty() && must_log_in(*embedded)) {
+    if (run_directory.empty() && ::geteuid() != 0 && !is_user_of(*embedded)) {
       client.username = embedded->client_username;
       client.password = embedded->client_password;
     }

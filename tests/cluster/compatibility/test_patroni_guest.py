@@ -23,7 +23,7 @@ class Guest(patroni.SiteNode):
         tree = super().settings()
         del tree["embedded"]
         hosts = [f"{node.host}:{node.store_port}" for node in self.herd.voters]
-        tree["etcd3"] = {"hosts": hosts}
+        tree["etcd3"] = {"hosts": hosts, "username": "patroni", "password": "of the guest"}
         return tree
 
 
@@ -34,6 +34,11 @@ class MixedHerd(WitnessedHerd):
         super().__init__(build, dynamic=TIMING | {"maximum_lag_on_failover": 1 << 20}, scope="mixed", **options)
         patroni.install(self)
         self.guest = Guest(self, 4, "patroni")
+
+    def store_section(self, node):
+        section = super().store_section(node)
+        section["embedded"] |= {"client_username": "patroni", "client_password": "of the guest"}
+        return section
 
     def let_guest_in(self):
         self.nodes.append(self.guest)

@@ -45,6 +45,7 @@ def test_other_users_of_the_machine_are_refused(herd):
             status, text = ask(store, path, body)
             assert status == 403 and "client_username" in text, (path, status, text)
         assert ask(store, "/v3/kv/range", CONFIG, user="root")[0] == 200
+        assert ask(store, "/v3/kv/put", PATHS["/v3/kv/put"], user="postgres")[0] == 403, "a function in PostgreSQL could send this"
     herd.put(herd.stores[0], "k", "v")  # as the tests run: root
     assert herd.command(herd.stores[0], "status").returncode == 0  # as the service's user
 
