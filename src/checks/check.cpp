@@ -43,6 +43,10 @@ Finding finding_of_probe(const Look& look, const MemberFacts& member, const mode
   Finding finding{.member = member.name, .text = told.says};
   if (!told.next.empty()) finding.next = Steps{{.action = told.next}};
   if (told.step) finding.next = Steps{*told.step};
+  if (told.for_admin && !told.for_admin->says.empty()) {
+    finding.text = told.for_admin->says;
+    finding.next = Steps{told.for_admin->step};
+  }
   if (told.unknown) finding.kind = Finding::Kind::kUnknown;
   if (told.excused) finding.kind = Finding::Kind::kExcused;
   if (!told.if_serving.empty()) {

@@ -163,6 +163,21 @@ Facts ask_without_store(Client& context, const std::string& cluster_name, model:
   return facts;
 }
 
+void add_session_details(Client& context, Facts& facts, model::Milliseconds timeout) {
+  const auto has_more = [](const auto& probe) { return std::ranges::any_of(probe.second, [](const auto& found) { return found.for_admin.has_value(); }); };
+  std::vector<MemberFacts*> asked;
+  std::vector<Call> calls;
+  for (MemberFacts& member : facts.members) {
+    if (member.live.replay_blockers.empty() && std::ranges::none_of(member.live.probes, has_more)) continue;
+    asked.push_back(&member);
+    for (const char* endpoint : {"patroni", "matriarch/status"}) calls.push_back({.api_url = member.stored.api_url, .endpoint = endpoint, .timeout = timeout, .with_login = true});
+  }
+  const auto answers = context.call_all(std::move(calls));
+  for (std::size_t i = 0; i < asked.size(); ++i) {
+    if (Answered live = answer_in(answers[2 * i], answers[2 * i + 1]); !live.own.empty()) asked[i]->live = std::move(live);
+  }
+}
+
 Facts gather(Client& context, const std::string& cluster_name, model::Milliseconds probe_timeout) {
   Facts facts{.cluster_name = cluster_name, .at = context.wall_now()};
   const auto began = std::chrono::steady_clock::now();

@@ -25,4 +25,8 @@ Facts ask_without_store(Client& context, const std::string& cluster_name, model:
 // Reads the store, then asks all members at once. Never throws for what does not answer.
 Facts gather(Client& context, const std::string& cluster_name, model::Milliseconds probe_timeout);
 
+// Asks again, with the login, each member that has told of sessions without their users and applications. No other
+// member gets the password.
+void add_session_details(Client& context, Facts& facts, model::Milliseconds timeout);
+
 }  // namespace matriarch::client

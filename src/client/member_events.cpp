@@ -6,6 +6,7 @@
 #include "model/event_book.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/public_events.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::client {
@@ -32,7 +33,8 @@ std::optional<std::vector<MemberEvent>> read_events(const std::string& body, con
   return events;
 }
 
-std::vector<MemberEvent> fetch_events(Client& context, const model::Cluster& cluster, std::map<std::string, std::uint64_t>& after, std::size_t last) {
+std::vector<MemberEvent> fetch_events(Client& context, const model::Cluster& cluster, std::map<std::string, std::uint64_t>& after, std::size_t last,
+                                      bool names_sessions) {
   std::vector<std::string> names;
   std::vector<Call> calls;
   for (const auto& [name, member] : cluster.members) {
@@ -41,12 +43,16 @@ std::vector<MemberEvent> fetch_events(Client& context, const model::Cluster& clu
     const auto query = last > 0 ? fmt::format("last={}", last) : fmt::format("after={}", after.contains(name.text) ? after[name.text] : 0);
     calls.push_back({.api_url = member.api_url, .endpoint = "matriarch/events?" + query, .timeout = kProbe});
   }
-  const auto answers = context.call_all(std::move(calls));
+  const auto answers = context.call_all(calls);
   std::vector<MemberEvent> events;
   for (std::size_t i = 0; i < names.size(); ++i) {
     auto told = answers[i] && answers[i]->status == 200 ? read_events(answers[i]->body, names[i]) : std::nullopt;
     if (answers[i]) after.emplace(names[i], 0);
     if (!told) continue;  // not a Matriarch, or gone
+    if (names_sessions && std::ranges::any_of(*told, [](const MemberEvent& event) { return event.details.contains(model::kWithheld); })) {
+      calls[i].with_login = true;
+      if (const auto again = context.call(calls[i]); again && again->status == 200) told = read_events(again->body, names[i]).value_or(*told);
+    }
     for (MemberEvent& event : *told) {
       after[names[i]] = std::max(after[names[i]], event.id);
       events.push_back(std::move(event));

@@ -24,7 +24,9 @@ struct MemberEvent {
 void sort_by_time(std::vector<MemberEvent>& events);
 
 // Of all members, merged by time. `after` holds the last id seen of each member that has answered, and moves on.
-std::vector<MemberEvent> fetch_events(Client& context, const model::Cluster& cluster, std::map<std::string, std::uint64_t>& after, std::size_t last = 0);
+// With `names_sessions`, a member that has withheld the details of sessions is asked again, with the login.
+std::vector<MemberEvent> fetch_events(Client& context, const model::Cluster& cluster, std::map<std::string, std::uint64_t>& after, std::size_t last = 0,
+                                      bool names_sessions = false);
 
 // What a member answers; nothing when that is no list.
 std::optional<std::vector<MemberEvent>> read_events(const std::string& body, const std::string& member);

@@ -11,6 +11,7 @@ namespace matriarch::model {
 
 std::string called(const SessionActivity& session) {
   if (session.kind == SessionActivity::Kind::kPrepared) {
+    if (session.user.empty()) return "a prepared transaction";
     return on_one_line(fmt::format("the prepared transaction '{}' (user {}, database {})", session.name, session.user,
                                    session.database));
   }
@@ -33,18 +34,32 @@ std::string described(const SessionActivity& session) {
                *session.transaction_seconds);
 }
 
+void remove_details(SessionActivity& session) {
+  if (session.kind != SessionActivity::Kind::kServer) session.name.clear();
+  session.user.clear();
+  session.database.clear();
+  session.application.clear();
+  session.client.reset();
+  session.query.reset();
+}
+
 Activity public_part_of(Activity activity) {
   static constexpr std::int64_t kOldFromSeconds = 60;
-  const auto strip = [](SessionActivity& session) {
-    session.client.reset();
-    session.query.reset();
-  };
   activity.shows_queries = false;
   activity.clients.clear();
   std::erase_if(activity.transactions, [](const auto& one) { return one.transaction_seconds < kOldFromSeconds; });
-  std::ranges::for_each(activity.transactions, strip);
-  for (LockQueue& queue : activity.lock_queues) std::ranges::for_each(queue.sessions, strip);
+  std::ranges::for_each(activity.transactions, remove_details);
+  for (LockQueue& queue : activity.lock_queues) {
+    std::ranges::for_each(queue.sessions, remove_details);
+    // The statement that ends a prepared transaction has its name in it.
+    if (!queue.sessions.empty() && queue.sessions.front().kind == SessionActivity::Kind::kPrepared)
+      queue.next = step_to_name_prepared_transaction();
+  }
   return activity;
+}
+
+NextStep step_to_name_prepared_transaction() {
+  return NextStep{"end that prepared transaction", "pg_prepared_xacts has its name"}.on_member();
 }
 
 }  // namespace matriarch::model

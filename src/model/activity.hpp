@@ -95,7 +95,11 @@ struct Activity {
 };
 BOOST_DESCRIBE_STRUCT(Activity, (), (shows_queries, connections, lock_queues, transactions, clients, disks))
 
-// What anybody may read: no query and no address, and only those sessions that are in somebody's way, or old.
+// Leaves what anybody may read of a session: its pid, state and ages.
+void remove_details(SessionActivity& session);
+// What anybody may read: counts, and the sessions that are in somebody's way or old, without their details.
 Activity public_part_of(Activity activity);
+// The advice for a reader who may not know the name of a prepared transaction.
+NextStep step_to_name_prepared_transaction();
 
 }  // namespace matriarch::model

@@ -4,6 +4,7 @@
 
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/public_events.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::model {
@@ -21,7 +22,7 @@ std::optional<RecordedEvent> read_event(const boost::json::value& row) {
   boost::system::error_code no_number;
   RecordedEvent event{id->to_number<std::uint64_t>(no_number), *at, text_at(*object, "kind"), details->get_object()};
   if (no_number || event.id == 0 || event.kind.empty()) return std::nullopt;
-  return event;
+  return with_present_masks(std::move(event));
 }
 
 std::vector<RecordedEvent> read_event_lines(std::string_view text) {

@@ -1,4 +1,5 @@
-// The dynamic configuration as a caller without a login sees it, and what becomes of it when it is sent back.
+// A configuration as everybody but an admin sees it: in the API, events, messages and reports. And what becomes of such
+// a document when it is sent back.
 #pragma once
 
 #include <boost/json.hpp>
@@ -8,12 +9,14 @@
 
 namespace matriarch::model {
 
-// "***" in place of each value whose key names a secret, a command or a connection string: nothing tells which word of
-// a command is its password. Other texts are masked as in the log (model/secrets.hpp). Keys and structure stay.
+// "***" in place of each text and number that is not known to be harmless (model/harmless_settings.hpp). Inside the
+// other texts, passwords are masked as in the log (model/secrets.hpp). Keys, structure and booleans stay.
 boost::json::object with_masks(boost::json::object configuration);
+// The same for the part of a configuration that lies at this dotted path.
+boost::json::value with_masks(std::string_view path, boost::json::value value);
 
-// Whether with_masks() would hide anything in these options.
-bool has_secrets(const boost::json::object& options);
+// Of pending_restart_reason: {PARAMETER: {"old_value": ..., "new_value": ...}}.
+boost::json::object restart_reasons_with_masks(boost::json::object reasons);
 
 // A member's document, or its row of GET /cluster. A pending restart has the values of parameters in it.
 boost::json::object member_with_masks(boost::json::object member);

@@ -13,6 +13,14 @@
 
 namespace matriarch::model {
 
+// A finding's text and step with the details of sessions in them. The API empties it for everybody but an admin.
+struct AdminText {
+  std::string says = {};
+  NextStep step = {};
+  bool operator==(const AdminText&) const = default;
+};
+BOOST_DESCRIBE_STRUCT(AdminText, (), (says, step))
+
 struct ProbeResult {
   static constexpr bool kOmitsDefaults = true;
   std::string says;       // follows the member's name
@@ -22,8 +30,9 @@ struct ProbeResult {
   std::string if_serving = {};        // it counts only while this other member serves
   bool unreached = false;             // no server has answered the login
   std::optional<NextStep> step = {};  // without this and `next`: the step of the check
+  std::optional<AdminText> for_admin = {};
 };
-BOOST_DESCRIBE_STRUCT(ProbeResult, (), (says, next, unknown, excused, if_serving, unreached, step))
+BOOST_DESCRIBE_STRUCT(ProbeResult, (), (says, next, unknown, excused, if_serving, unreached, step, for_admin))
 
 struct Archiver {
   bool on = false;

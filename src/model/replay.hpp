@@ -16,6 +16,8 @@ struct ClientSession {
 };
 // For people, on one line: "user ann, application psql, database shop (pid 7); ...". A long list is cut.
 std::string to_text(const std::vector<ClientSession>& sessions);
+// The same for a reader without an admin's credentials: "session 7; ...".
+std::string pids_text(const std::vector<ClientSession>& sessions);
 
 // What keeps a standby from applying WAL that it has. A promotion ends a pause and a delay by itself.
 enum class ReplayHold { kNothing, kSessions, kPause, kDelay };

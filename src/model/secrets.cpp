@@ -30,7 +30,9 @@ std::size_t leading_blanks(std::string_view text) {
 std::size_t secret_behind(std::string_view previous, std::string_view name, std::string_view rest) {
   const std::size_t gap = leading_blanks(rest);
   const bool is_assigned = rest.substr(gap).starts_with('=');
-  if (is_assigned && names_a_secret(name)) return gap + 1 + leading_blanks(rest.substr(gap + 1));
+  // In pg_hba.conf, an OAuth validator defines its own options: validator.NAME=VALUE.
+  if (is_assigned && (names_a_secret(name) || previous == "validator"))
+    return gap + 1 + leading_blanks(rest.substr(gap + 1));
   if (name == "sshpass" && rest.substr(gap).starts_with("-p")) return gap + 2 + leading_blanks(rest.substr(gap + 2));
   if (gap == 0) return std::string_view::npos;
   const bool is_option = name.starts_with('-') && !name.starts_with("--no-") && names_a_secret(name);
@@ -99,6 +101,11 @@ bool names_a_secret(std::string_view name) {
 
 std::string without_secrets(std::string_view text) {
   return without_url_logins(without_named_secrets(text));
+}
+
+bool has_secrets(const boost::json::object& options) {
+  return std::ranges::any_of(options, [](const auto& option) { return names_a_secret(option.key()); }) ||
+         without_secrets_in(options) != options;
 }
 
 boost::json::object without_secrets_in(boost::json::object document) {

@@ -15,7 +15,10 @@ bool names_a_secret(std::string_view name);
 // the rest of its line along. Linear in the text.
 std::string without_secrets(std::string_view text);
 
-// The same for every string in it.
+// Whether one of these options of a tool has such a name, or such a text as its value.
+bool has_secrets(const boost::json::object& options);
+
+// without_secrets() for every string in the document.
 boost::json::object without_secrets_in(boost::json::object document);
 
 }  // namespace matriarch::model

@@ -59,6 +59,9 @@ bool is_no_longer_than(const net::HttpRequest& head, std::size_t most) {
   return length && size <= most;
 }
 
+// Answers that tell an admin the users and applications of sessions, and everybody else only their pids.
+bool names_sessions(Route route) { return route == Route::kPatroni || route == Route::kStatus || route == Route::kEvents; }
+
 class Counted {
  public:
   explicit Counted(int& count) : count_(count) { ++count_; }
@@ -190,7 +193,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kEvents && target.flags.contains("follow") && !routed.status_only) {
       co_return co_await self->follow(target, std::move(request), writer);
     }
-    const bool may_check_password = (routed.route == Route::kGetConfig || routed.route == Route::kPublicView) && self->user_of(request);
+    const bool may_check_password = (routed.route == Route::kGetConfig || routed.route == Route::kPublicView || names_sessions(routed.route)) && self->user_of(request);
     auto responding = respond(self, routed, target, std::move(request), std::move(peer));
     const bool shows_sessions = routed.route == Route::kActivity || routed.route == Route::kTop;
     if (!routed.is_unsafe && !may_check_password && !shows_sessions) co_return co_await std::move(responding);
@@ -315,7 +318,8 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     }
     if (routed.route == Route::kReport) co_return co_await looks_.status();
     if (routed.route == Route::kWhatIf) co_return co_await what_if(std::string(target.parameter("down").value_or("")));
-    if (routed.route == Route::kEvents) co_return list_events(events_for(target, world_.history, world_.events_after), first_wanted(target, request.headers));
+    const bool sees_sessions = names_sessions(routed.route) && co_await is_admin(request, peer);
+    if (routed.route == Route::kEvents) co_return list_events(events_for(target, world_.history, world_.events_after, sees_sessions), first_wanted(target, request.headers));
     if (routed.route == Route::kGetRecords && world_.history.answer) co_return co_await world_.history.answer(std::move(target), false);
     if (routed.route == Route::kMetrics && world_.store_disk) counters_.store_disk = co_await world_.store_disk();
     if (routed.route == Route::kMetrics) counters_.status = co_await check_results_->latest();
@@ -334,7 +338,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kStatus) rehearsed.at("probes").as_object()["router_not_followed"] = unfollowed_routers();
     if (const auto router = target.parameter("router")) followers_of_routers_.heard(*router, target.parameter("users").value_or(""), settings_->dynamic, world_.clocks.now());
     std::string store_ended = routed.route == Route::kStatus && world_.store_ended ? world_.store_ended() : "";
-    co_return co_await reads_.answer(routed.route, std::move(target), counters_, store, std::move(write_refusal), std::move(store_ended), std::move(rehearsed));
+    co_return co_await reads_.answer(routed.route, std::move(target), counters_, store, std::move(write_refusal), std::move(store_ended), std::move(rehearsed), sees_sessions);
   }
 
   // One member's word is enough.
@@ -428,7 +432,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     head.content_type = "text/event-stream";
     head.headers.push_back({"Cache-Control", "no-store"});
     net::HttpResponse response = to_response(std::move(head), settings_->restapi, wall_now);
-    co_await follow_events(events_for(target, world_.history, world_.events_after), first_wanted(target, request.headers), recorded_, std::move(response), writer);
+    co_await follow_events(events_for(target, world_.history, world_.events_after, false), first_wanted(target, request.headers), recorded_, std::move(response), writer);
     co_return std::nullopt;
   }
 

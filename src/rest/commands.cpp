@@ -124,7 +124,7 @@ asio::awaitable<Answer> Looks::status() {
       status_at_ != model::Instant{} && status_at_ > last_event_ && clocks_.now() - status_at_ < kFresh;
   if (is_fresh) co_return status_;
   if (!has_turn) co_return text(503, "the cluster is being looked at: try again");
-  std::vector<std::string> words{"status", "--json", "--events", "200"};
+  std::vector<std::string> words{"status", "--public", "--json", "--events", "200"};
   const auto asked = clocks_.now();
   status_ = co_await run(std::move(words));
   status_at_ = asked;
@@ -156,7 +156,7 @@ boost::asio::awaitable<StatusResults> CheckResults::latest() {
 }
 
 boost::asio::awaitable<void> CheckResults::renew(std::shared_ptr<CheckResults> self) {
-  std::vector<std::string> words{"status", "--json", "--events", "0"};
+  std::vector<std::string> words{"status", "--public", "--json", "--events", "0"};
   const auto said = co_await self->run_command_(std::move(words), kStatusEndsWithin);
   for (CheckResult& result : self->results_.checks) result.state = CheckResult::kUnknown;
   for (PromiseResult& result : self->results_.promises) result.state = PromiseResult::kUnknown;

@@ -2,16 +2,22 @@
 
 #include "model/event_book.hpp"
 #include "model/json_fields.hpp"
+#include "model/public_events.hpp"
 #include "model/quantity.hpp"
 #include "rest/bodies.hpp"
 
 namespace matriarch::rest {
 
-EventsAfter events_for(const Target& target, const History& history, const EventsAfter& of_this_agent) {
-  if (!history.events) return of_this_agent;
+EventsAfter events_for(const Target& target, const History& history, const EventsAfter& of_this_agent, bool is_admin) {
+  if (!history.events && !of_this_agent) return {};
   const auto wanted = model::parse_integer(target.parameter("last").value_or("")).value_or(0);
   const std::size_t last = wanted > 0 ? static_cast<std::size_t>(wanted) : model::EventBook::kAll;
-  return [events = history.events, last](std::uint64_t after) { return events(after, last); };
+  return [kept = history.events, of_this_agent, last, is_admin](std::uint64_t after) {
+    auto events = kept ? kept(after, last) : of_this_agent(after);
+    if (is_admin) return events;
+    for (model::RecordedEvent& event : events) event = model::public_part_of(std::move(event));
+    return events;
+  };
 }
 
 boost::asio::awaitable<Answer> post_to_history(History history, ports::Journal& journal, net::HttpRequest request,

@@ -21,8 +21,8 @@ struct History {
   std::function<std::string()> trouble = {};  // why it does not reach the disk
 };
 
-// The events that a request is to get: with ?last=N only the newest.
-EventsAfter events_for(const Target& target, const History& history, const EventsAfter& of_this_agent);
+// The events that a request is to get: with ?last=N only the newest. Only an admin gets the details of sessions.
+EventsAfter events_for(const Target& target, const History& history, const EventsAfter& of_this_agent, bool is_admin);
 
 // An admin's POST below kHistoryPath. `unmasked` returns the configuration's versions with their secrets. `author`
 // records that the caller has edited the configuration directly in the store.

@@ -61,7 +61,9 @@ void describe_server(const Reading& reading, MemberState& state) {
   state.pending_restart = !node.pending_restart.empty();
   state.troubles = node.troubles;
   state.disk_used = node.disk_used;
-  if (!node.replay_blockers.empty()) state.replay_blockers = model::to_text(node.replay_blockers);
+  if (!node.replay_blockers.empty())
+    state.replay_blockers =
+        reading.is_for_admin ? model::to_text(node.replay_blockers) : model::pids_text(node.replay_blockers);
   state.replay_delayed = node.replay_hold == model::ReplayHold::kDelay;
   state.may_have_unread_wal = node.may_have_unread_wal;
   state.is_connecting = only_tries_to_stream(node);

@@ -66,7 +66,7 @@ void add_pending_restart(const model::PostgresNode& node, json::object& document
   document["pending_restart"] = true;
   json::object reasons;
   for (const auto& [name, change] : node.pending_restart) reasons[name] = {{"old_value", change.first}, {"new_value", change.second}};
-  document["pending_restart_reason"] = model::with_masks(std::move(reasons));
+  document["pending_restart_reason"] = model::restart_reasons_with_masks(std::move(reasons));
 }
 
 void add_scheduled_restart(const Reading& reading, json::object& document) {

@@ -23,6 +23,7 @@ struct Reading {
   std::string write_refusal = {};                       // of the store; asked only for /matriarch/status
   std::string store_ended = {};                         // why the embedded store does not run; the same
   boost::json::object rehearsed = {};                   // the same: further keys of that document
+  bool is_for_admin = false;                            // the answer may name the users and applications of sessions
 
   // The cluster as last read from the store, or null when that read is not current: the store is unreachable, or empty.
   const model::Cluster* cluster() const;

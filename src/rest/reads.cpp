@@ -52,6 +52,17 @@ Answer get_metrics(const Reading& reading, const ApiCounters& counters) {
   return answer;
 }
 
+// The emptied field tells a client that it would get more with a login (model::ProbeResult).
+boost::json::object without_admin_texts(boost::json::object rehearsed) {
+  if (!rehearsed.contains("probes")) return rehearsed;
+  for (auto& probe : rehearsed.at("probes").as_object()) {
+    for (auto& finding : probe.value().as_array()) {
+      if (auto* text = finding.as_object().if_contains("for_admin")) text->emplace_object();
+    }
+  }
+  return rehearsed;
+}
+
 std::size_t decisions_wanted(const Target& target) {
   const auto n = target.parameter("n");
   const auto count = n ? model::parse_integer(*n) : std::nullopt;
@@ -97,12 +108,13 @@ void Reads::warn_of_unreadable_limit(const Target& target) {
 }
 
 asio::awaitable<Answer> Reads::answer(Route route, Target target, const ApiCounters& counters, OwnStore store, std::string write_refusal,
-                                      std::string store_ended, boost::json::object rehearsed) {
+                                      std::string store_ended, boost::json::object rehearsed, bool is_admin) {
   warn_of_unreadable_limit(target);
   Reading reading = co_await reading_for(route, target);
   reading.write_refusal = std::move(write_refusal);
   reading.store_ended = std::move(store_ended);
-  reading.rehearsed = std::move(rehearsed);
+  reading.rehearsed = is_admin ? std::move(rehearsed) : without_admin_texts(std::move(rehearsed));
+  reading.is_for_admin = is_admin;
   switch (route) {
     case Route::kHealth: co_return get_health(reading, target, true);
     case Route::kHealthStatus: co_return get_health(reading, target, false);

@@ -23,7 +23,7 @@ class Reads {
   Reads(Readings& readings, ports::Journal& journal, model::Instant started_at) : readings_(readings), journal_(journal), started_at_(started_at) {}
   // `route` is one of those that answer GET; `counters` are for /metrics, `store` is for /readiness, the rest for /matriarch/status.
   boost::asio::awaitable<Answer> answer(Route route, Target target, const ApiCounters& counters, OwnStore store, std::string write_refusal,
-                                        std::string store_ended = {}, boost::json::object rehearsed = {});
+                                        std::string store_ended = {}, boost::json::object rehearsed = {}, bool is_admin = false);
 
  private:
   boost::asio::awaitable<Reading> reading_for(Route route, const Target& target);

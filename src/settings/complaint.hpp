@@ -40,12 +40,6 @@ std::string to_validation_line(const Complaint& complaint);
 // "postgresql.parameters.max_connections" -> "max_connections"
 std::string_view last_part(std::string_view path);
 
-// Whether values under this path are secrets (passwords, tokens, keys of the transport).
-bool is_secret(std::string_view path);
-
-// A whole configuration, with "***" in place of every secret.
-boost::json::object without_secret_values(const boost::json::object& tree);
-
 // The value in its string form, at most 120 characters, one line; "***" in place of every secret.
 std::string shown_value(std::string_view path, const boost::json::value& value);
 

@@ -9,6 +9,7 @@
 #include "model/guc_table.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/masks.hpp"
 #include "model/names.hpp"
 #include "model/shared_parameters.hpp"
 #include "settings/effective.hpp"
@@ -31,7 +32,7 @@ void note_given(const json::object& tree, const std::string& above, const Origin
   for (const auto& [key, value] : tree) {
     const std::string path = above + std::string(key);
     const std::string& from = origins.contains(path) ? origins.at(path) : source;
-    if (value.is_object() && (!is_secret(path) || path.ends_with("authentication"))) {
+    if (value.is_object() && model::with_masks(path, value).is_object()) {
       note_given(value.get_object(), path + ".", origins, from, given);
       continue;
     }

@@ -7,8 +7,8 @@
 #include "model/authorship.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/masks.hpp"
 #include "model/timestamp.hpp"
-#include "settings/complaint.hpp"
 #include "settings/path.hpp"
 #include "settings/values.hpp"
 #include "settings/what_changed.hpp"
@@ -35,7 +35,7 @@ std::vector<SeenVersion> seen_versions(const std::vector<model::RecordedEvent>& 
     if (!versions.empty() && versions.back().document == document->get_object()) continue;
     const json::object& whole = document->get_object();
     versions.push_back(
-        {record.at, record.details.at("revision"), whole, without_secret_values(whole), model::mark_of(whole), {}});
+        {record.at, record.details.at("revision"), whole, model::with_masks(whole), model::mark_of(whole), {}});
   }
   return versions;
 }

@@ -72,7 +72,7 @@ std::optional<std::string> find_scalar(const json::value& value, const std::stri
 
 bool is_password(const std::string& path, std::string_view text) {
   const std::string_view name = last_part(path);
-  return !text.empty() && is_secret(path) && (name.ends_with("password") || name == "secret" || name == "token");
+  return !text.empty() && (name.ends_with("password") || name == "secret" || name == "token");
 }
 
 // What the samples have in place of secrets.

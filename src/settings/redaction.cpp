@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <vector>
 
+#include "model/harmless_settings.hpp"
 #include "model/json_merge.hpp"
 #include "model/secrets.hpp"
-#include "settings/complaint.hpp"
 #include "settings/values.hpp"
 
 namespace matriarch::settings {
@@ -35,10 +35,11 @@ void hide_quoted_passwords(const std::string& text, Ranges& hidden) {
 
 void Redaction::learn(const boost::json::value& tree, const std::string& path) {
   if (tree.is_object()) {
-    for (const auto& entry : tree.get_object()) learn(entry.value(), path + "." + std::string(entry.key()));
+    for (const auto& entry : tree.get_object())
+      learn(entry.value(), (path.empty() ? "" : path + ".") + std::string(entry.key()));
   } else if (tree.is_array()) {
     for (const auto& item : tree.get_array()) learn(item, path);
-  } else if (is_secret(path) && (tree.is_string() || tree.is_number())) {
+  } else if ((tree.is_string() || tree.is_number()) && !model::is_harmless_setting(path)) {
     std::string value = model::comparison_text(tree);
     if (value.size() >= (model::names_a_secret(path) ? 1 : kShortestSuspect)) secrets_.insert(std::move(value));
   }

@@ -5,7 +5,6 @@ from typing import NamedTuple
 
 import pytest
 from busy_site import LONG_LEASE, SCENES, WAITED_FOR_NOBODY_S, WITHOUT_BACKOFF, Scene, play, set_the_scene
-from cluster import AUTHORITY
 from manual import until
 from readers import Readers
 
@@ -19,8 +18,8 @@ class Outcome(NamedTuple):
 
 
 def sessions_ended(node):
-    events = json.loads(node.type(f"curl -sSf --cacert {AUTHORITY} https://{node.address}:8008/matriarch/events", quiet=True))
-    return [event for event in events if event["kind"] == "sessions_ended"]
+    events = map(json.loads, node.type("matriarch events --json 2> /dev/null", quiet=True).splitlines())
+    return [event for event in events if event["kind"] == "sessions_ended" and event["member"] == node.name]
 
 
 @pytest.fixture(scope="module", params=SCENES, ids=lambda scene: f"{scene.event}, {scene.title}")

@@ -10,11 +10,14 @@
 #include "client/configuring/config_write.hpp"
 #include "client/configuring/hba_trial.hpp"
 #include "client/history_sources.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/unified_diff.hpp"
+#include "ctl/tally.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/masks.hpp"
 #include "model/timestamp.hpp"
 #include "model/visible_text.hpp"
 #include "settings/explain.hpp"
@@ -107,7 +110,7 @@ json::object whole_document(Context& context, const client::HistorySources& sour
   const auto find_in = [&](const ConfigVersions& versions) {
     std::optional<json::object> found;
     for (const auto& one : versions) {
-      if (one.number == version.number && settings::without_secret_values(one.document) == version.document)
+      if (one.number == version.number && model::with_real_values(version.document, one.document) == one.document)
         found = one.document;
     }
     return found;
@@ -153,8 +156,7 @@ std::size_t find_version(const Context& context, const ConfigVersions& versions,
 // The newest version whose settings differ from the present ones. A pause or a maintenance does not count as a
 // difference.
 std::size_t before_last_change(const ConfigVersions& versions, const model::Cluster& cluster) {
-  const json::object present =
-      cluster.config ? settings::without_secret_values(cluster.config->document) : versions.back().document;
+  const json::object present = cluster.config ? model::with_masks(cluster.config->document) : versions.back().document;
   for (std::size_t i = versions.size(); i-- > 0;) {
     const bool secrets_differ = i + 1 < versions.size() && !versions[i + 1].secrets_changed.empty();
     if (secrets_differ || settings::with_state_of(present, versions[i].document) != present) return i;
@@ -195,8 +197,7 @@ int roll_back(Context& context, Tally& tally, const std::string& cluster_name, c
   // kept.
   const json::object wanted =
       settings::with_state_of(key.valid ? key.document : whole_document(context, sources, versions.back()), old);
-  const json::object before = settings::without_secret_values(key.document),
-                     after = settings::without_secret_values(wanted);
+  const json::object before = model::with_masks(key.document), after = model::with_masks(wanted);
   tally.details = {{"changed", wanted != key.document}, {"before", before}, {"after", after}};
   fmt::print(context.out(), "Back to version {} of {}\n", version.number,
              model::format_timestamp(std::chrono::floor<std::chrono::seconds>(version.at)));

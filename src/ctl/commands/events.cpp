@@ -30,7 +30,7 @@ int run_events(Context& context, Words words) {
   const auto since = duration_of(arguments, "--since", since_text, model::Milliseconds{0});
   const auto cluster_name = context.cluster_in(names);
   const auto begin = context.wall_now() - since;
-  EventStory story;
+  EventStory story(true);
   auto sources = client::find_history(context, cluster_name);
   auto events = story.read_on(context, sources);
   if (!sources.store_error.empty()) fmt::print(context.streams().err, "Warning: {}\n", sources.store_error);

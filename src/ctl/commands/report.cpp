@@ -15,6 +15,7 @@
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/log_redaction.hpp"
+#include "model/masks.hpp"
 #include "model/server_log.hpp"
 #include "model/version.hpp"
 #include "net/percent.hpp"
@@ -72,9 +73,9 @@ void report_configuration(Context& context, ReportArchive& archive, const client
     }
   });
   if (sources.cluster.config) archive.redaction.learn(dynamic = sources.cluster.config->document);
-  archive.add("config-local.json", model::write_json(settings::without_secret_values(local)));
+  archive.add("config-local.json", model::write_json(model::with_masks(local)));
   if (dynamic.is_object())
-    archive.add("config-dynamic.json", model::write_json(settings::without_secret_values(dynamic.get_object())));
+    archive.add("config-dynamic.json", model::write_json(model::with_masks(dynamic.get_object())));
 }
 
 void report_members(Context& context, ReportArchive& archive, const model::Cluster& cluster) {
@@ -154,12 +155,12 @@ void report_cluster(Context& context, ReportArchive& archive, const std::string&
                          sources.store_error.empty();
   if (!sources.store_error.empty()) archive.note_missing("the store", sources.store_error);
   report_configuration(context, archive, sources);
-  report_command(context, archive, "status.txt", {"status", name});
+  report_command(context, archive, "status.txt", {"status", name, "--public"});
   report_command(context, archive, "doctor.txt", {"doctor"});
   report_command(context, archive, "events.txt", {"events", name, "--all"});
   report_command(context, archive, "config-history.txt", {"config", "history", name});
   if (has_store) {  // each would wait for it once more
-    report_command(context, archive, "status.json", {"status", name, "--json"});
+    report_command(context, archive, "status.json", {"status", name, "--public", "--json"});
     report_command(context, archive, "timelines.txt", {"history", name});
     report_command(context, archive, "members/versions.txt", {"version", name});
   }

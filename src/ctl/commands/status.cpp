@@ -53,11 +53,12 @@ json::object document_of(const Facts& facts, const Judgement& judgement, const s
 
 int run_status(Context& context, Words words) {
   Words names;
-  bool quiet = false;
+  bool quiet = false, is_public = false;
   std::optional<std::string> format, probe, events_wanted;
   Watch watch;
   Arguments arguments(context, "[CLUSTER_NAMES]...", "Who leads, what is wrong first, what can be lost. Exit code: 0 fine, 1 attention, 2 bad, 3 unknown");
   arguments.option("-f,--format", format, "Output format: pretty, json, yaml").flag("-q,--quiet", quiet, "Only the exit code")
+      .flag("--public", is_public, "Only what anybody may see: no users or applications of sessions")
       .option("--probe-timeout", probe, "How long to wait for members (default 1.5s)").option("--events", events_wanted, "How many of the last events [default: 5]", "INTEGER");
   watch.add_to(arguments);
   arguments.rest(names).parse(std::move(words));
@@ -74,7 +75,8 @@ int run_status(Context& context, Words words) {
   watch.repeat(context, true, [&] {
     worst = 0;
     for (const auto& name : names) {
-      const auto facts = client::gather(context, name, timeout);
+      auto facts = client::gather(context, name, timeout);
+      if (!is_public && !quiet) client::add_session_details(context, facts, timeout);
       if (facts.store_answered()) context.check_known(name, facts.cluster);
       const auto judgement = judge(facts, context.program_in_advice());
       worst = std::max(worst, exit_code(judgement.verdict));

@@ -2,6 +2,7 @@
 #include "model/store_move.hpp"
 #include "ctl/console.hpp"
 #include "model/json_fields.hpp"
+#include "model/secrets.hpp"
 #include "settings/store_section.hpp"
 #include "settings/yaml.hpp"
 #include "setup/nodes/new_node.hpp"
@@ -115,7 +116,7 @@ int run_store_move(Context& context, Words words) {
     // A password stays the text that it is.
     const std::string key = pair.substr(0, equals), text = pair.substr(equals + 1);
     const auto read = settings::parse_yaml(text, key);
-    options.set[key] = read && !settings::is_secret(key) ? read->value : json::value(text);
+    options.set[key] = read && !model::names_a_secret(key) ? read->value : json::value(text);
   }
   Console console(context, context.cluster_name({}));
   return console.carry_out([&] { return move_store(context, console, options); });

@@ -83,7 +83,8 @@ int end_sessions_of(Context& context, Tally& tally, const Words& words, bool for
 // Returns whether any member has told what it does.
 bool show_top(Context& context, const std::string& cluster, const std::string& command, client::Asker asker,
               bool fills_screen) {
-  const Facts facts = facts_for_top(context, cluster);
+  Facts facts = facts_for_top(context, cluster);
+  if (asker == client::Asker::kWithLogin) client::add_session_details(context, facts, client::kProbe);
   const auto members = client::gather_activity(context, facts, asker);
   if (context.answers_in_json()) {
     boost::json::object document = context.begin_document("top", cluster);
@@ -107,7 +108,7 @@ int run_top(Context& context, Words words) {
   Arguments arguments(context, "[CLUSTER_NAME]",
                       "Who blocks whom, old transactions, connections, routers, replay and disks. In a terminal it "
                       "refreshes until Ctrl-C; -w 0 prints once");
-  arguments.flag("--public", is_public, "Only what anybody may see: no queries and no addresses")
+  arguments.flag("--public", is_public, "Only what anybody may see: no users, applications, addresses or queries")
       .option("--end", to_end, "End this session, by the id or the pid that top shows; may be repeated", "SESSION")
       .flag("--force", force, "Do not ask before ending it; needs the id");
   watch.add_to(arguments);

@@ -27,7 +27,7 @@ MemberEvent original_of(MemberEvent event) {
 
 std::vector<MemberEvent> EventStory::read_on(Context& context, const client::HistorySources& sources,
                                              std::size_t last) {
-  auto events = client::fetch_events(context, sources.cluster, after_, last);
+  auto events = client::fetch_events(context, sources.cluster, after_, last, names_sessions_);
   if (const std::string& own = context.settings().name.text; !sources.directory.empty() && !after_.contains(own)) {
     for (const auto& event : sources.read(settings::kEventsFile)) {
       events.push_back(event_of_member(own, event));

@@ -14,12 +14,15 @@ namespace matriarch::ctl {
 
 class EventStory {
  public:
+  // `names_sessions`: the members are asked for the users and applications of sessions, which needs an admin's login.
+  explicit EventStory(bool names_sessions = false) : names_sessions_(names_sessions) {}
   // Those that are new since the last call. `last`: of each member at most so many; 0: all.
   std::vector<MemberEvent> read_on(Context& context, const client::HistorySources& sources, std::size_t last = 0);
   // Who has never answered.
   std::vector<std::string> silent_members(const model::Cluster& cluster) const;
 
  private:
+  bool names_sessions_;
   std::map<std::string, std::uint64_t> after_;
   std::vector<MemberEvent> told_;
 };

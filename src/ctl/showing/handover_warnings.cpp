@@ -51,7 +51,7 @@ boost::json::object tell_sessions_in_the_way(Context& context, const model::Clus
         !(cluster.is_led_by(name) || may_lead(member) || (is_synchronous && !member.tags.nosync())))
       continue;
     members.push_back(&member);
-    calls.push_back({.api_url = member.api_url, .endpoint = "patroni", .timeout = kProbe});
+    calls.push_back({.api_url = member.api_url, .endpoint = "patroni", .timeout = kProbe, .with_login = true});
   }
   const auto answers = context.call_all(std::move(calls));
   boost::json::object ended;

@@ -66,6 +66,7 @@ std::string state_cell(const SessionActivity& session) {
 
 std::string who_cell(const SessionActivity& session) {
   if (session.kind == SessionActivity::Kind::kServer) return session.name;
+  if (session.user.empty()) return {};
   std::string who = session.user + '@' + session.database;
   for (const std::string& more : {session.application, session.client.value_or("")}) {
     if (!more.empty()) who += ' ' + more;
@@ -74,7 +75,8 @@ std::string who_cell(const SessionActivity& session) {
 }
 
 std::string query_cell(const SessionActivity& session) {
-  if (session.kind == SessionActivity::Kind::kPrepared) return fmt::format("PREPARE TRANSACTION '{}'", session.name);
+  if (session.kind == SessionActivity::Kind::kPrepared && !session.user.empty())
+    return fmt::format("PREPARE TRANSACTION '{}'", session.name);
   std::istringstream words(session.query.value_or(""));
   std::string text;
   for (std::string word; words >> word;) text += (text.empty() ? "" : " ") + word;
@@ -179,7 +181,7 @@ void add_session(const SessionActivity& session, int depth, bool matters, const 
 }
 
 CellsOfRow head_of_sessions(const model::Activity& activity) {
-  return {"PID", "FOR", "STATE", "WHO", activity.shows_queries ? "QUERY" : ""};
+  return {"PID", "FOR", "STATE", activity.shows_queries ? "WHO" : "", activity.shows_queries ? "QUERY" : ""};
 }
 
 void show_queue(const MemberActivity& one, const model::LockQueue& queue, const std::string& command, TopPage& page) {
@@ -229,7 +231,7 @@ std::string top_text(const checks::Facts& facts, std::span<const MemberActivity>
   std::vector<MemberActivity> told;
   std::ranges::copy_if(members, std::back_inserter(told), [](const auto& one) { return one.activity.has_value(); });
   if (std::ranges::any_of(told, [](const auto& one) { return !one.activity->shows_queries; }))
-    page.line("  Queries, addresses and young transactions are shown only with an admin's login");
+    page.line("  Users, applications, queries and young transactions are shown only with an admin's login");
   // What does not fit on the screen is cut off at its end.
   for (const MemberActivity& one : told) {
     for (const model::LockQueue& queue : one.activity->lock_queues) show_queue(one, queue, command, page);

@@ -126,7 +126,7 @@ json::object next_section(const Node& node, const settings::Loaded& loaded, cons
 }
 
 Options try_next_store(const Node& node, const NextStore& next) {
-  return settings::without_secret_values({{next.to, next_section(node, settings::load(node.source), next)}});
+  return model::with_masks({{next.to, next_section(node, settings::load(node.source), next)}});
 }
 
 void add_next_store(const Node& node, const NextStore& next) {
@@ -142,10 +142,10 @@ void add_next_store(const Node& node, const NextStore& next) {
 }
 
 // No renewal of a password would reach the one in a comment.
-json::object keys_to_remember(const json::value& section) {
+json::object keys_to_remember(const std::string& store, const json::value& section) {
   json::object kept;
   for (const auto& [key, value] : section.is_object() ? section.get_object() : json::object()) {
-    if (!model::has_secrets({{key, value}})) kept[key] = value;
+    if (model::with_masks(fmt::format("{}.{}", store, std::string_view(key)), value) == value) kept[key] = value;
   }
   return kept;
 }
@@ -162,7 +162,7 @@ void drop_other_store(const Node& node, const KeptStore& kept) {
   if (!outdated.empty()) before.erase(before.find(outdated), outdated.size() + 1);
   auto text = node_files::without_section(
       before, other,
-      loaded.has_moved ? former_mark(other) + model::write_json(keys_to_remember(loaded.other.at(other))) : "");
+      loaded.has_moved ? former_mark(other) + model::write_json(keys_to_remember(other, loaded.other.at(other))) : "");
   if (text) text = node_files::without_section(*text, std::string(settings::kNextStore));
   if (!text) throw Failure(fmt::format("remove {} and {} from {} by hand", other, settings::kNextStore, file.path));
   must(node_files::rewrite({{file.path, *text}}));

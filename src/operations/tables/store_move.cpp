@@ -147,7 +147,7 @@ Rows change_files(Rows change_ours, void (*tell_change)(Turn&, const std::string
 // REQUIRES: the files are sorted. Those that the operator changes get nothing sent.
 void keep_secrets_off_the_network(const Turn& turn) {
   const Unwritten& own = turn.operation.unwritten;
-  if (!own.allow_plain_http && model::has_secrets(own.options))
+  if (!own.allow_plain_http && model::with_masks(move_of(turn).to, own.options) != own.options)
     require_private_apis(turn, present(turn, move_of(turn).ours), "the secret of the new store", "store move");
 }
 

@@ -77,6 +77,17 @@ bool stops_work(const model::LockQueue& queue, model::Milliseconds patience) {
   return queue.waiting >= kShortestQueue && has_lasted(std::max(queue.longest_wait_seconds, idle_for), patience);
 }
 
+// Anybody may read a finding, so only its text for an admin says whose session it is.
+ProbeFinding finding_about(SessionActivity session, const model::NextStep& step,
+                           const std::function<std::string(const std::string& who)>& says) {
+  const model::AdminText for_admin{says(model::described(session)), step};
+  const bool is_prepared = session.kind == SessionActivity::Kind::kPrepared;
+  model::remove_details(session);
+  return {.says = says(model::described(session)),
+          .next = is_prepared ? model::step_to_name_prepared_transaction() : step,
+          .for_admin = for_admin};
+}
+
 }  // namespace
 
 model::Activity activity_of(const SeenSessions& seen, model::ConnectionUse limits) {
@@ -108,11 +119,10 @@ Probed judge_sessions(SeenSessions seen, SessionPatience patience) {
   auto queues = lock_queues_in(seen);
   std::erase_if(queues, [&](const model::LockQueue& queue) { return !stops_work(queue, patience.lock_queue); });
   for (const model::LockQueue& queue : at_most(kMostFindingsOfSessions, std::move(queues))) {
-    probed.fail("lock_queue",
-                fmt::format("has {} sessions that wait for locks behind {}{}", queue.waiting,
-                            model::described(queue.sessions.front()),
-                            queue.roots > 1 ? fmt::format(", and behind {} more", queue.roots - 1) : ""),
-                queue.next);
+    const std::string more = queue.roots > 1 ? fmt::format(", and behind {} more", queue.roots - 1) : "";
+    probed.findings["lock_queue"].push_back(finding_about(queue.sessions.front(), queue.next, [&](const auto& who) {
+      return fmt::format("has {} sessions that wait for locks behind {}{}", queue.waiting, who, more);
+    }));
   }
   // The first copy of an import takes hours, and nobody should be advised to end it.
   const auto holds_back_vacuum = [](const SessionActivity& session) {
@@ -121,10 +131,10 @@ Probed judge_sessions(SeenSessions seen, SessionPatience patience) {
   for (const SessionActivity& holder : at_most(kMostFindingsOfSessions, transactions_in(seen, holds_back_vacuum))) {
     const std::int64_t age = holder.transaction_seconds.value_or(0);
     if (!has_lasted(age, patience.old_transaction)) break;
-    probed.fail("old_transaction",
-                fmt::format("has a transaction of {} that holds back vacuum: {}",
-                            model::duration_text(std::chrono::seconds(age)), model::described(holder)),
-                step_against(holder));
+    probed.findings["old_transaction"].push_back(finding_about(holder, step_against(holder), [&](const auto& who) {
+      return fmt::format("has a transaction of {} that holds back vacuum: {}",
+                         model::duration_text(std::chrono::seconds(age)), who);
+    }));
   }
   return probed;
 }

@@ -132,8 +132,8 @@ class WaitTree {
     const bool first_hold_up_the_rest =
         !first.empty() && std::ssize(first) < queue.waiting && std::ranges::all_of(first, waits_to_lock_out_others);
     if (!roots_idle && first_hold_up_the_rest) {
-      end(first, fmt::format("it ends {}, behind whose wait the others stand; repeat that statement later",
-                             model::called(first.front())));
+      end(first, fmt::format("it ends session {}, behind whose wait the others stand; repeat that statement later",
+                             first.front().pid));
     } else if (!roots.empty()) {
       end(roots, "it rolls back what that transaction has done");
     } else {

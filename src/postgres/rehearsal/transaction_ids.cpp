@@ -18,13 +18,14 @@ constexpr const char* kAges = R"(SET LOCAL lock_timeout = 50;
 UNION ALL (SELECT quote_ident(datname), mxid_age(datminmxid), current_setting('autovacuum_multixact_freeze_max_age')
   FROM pg_database ORDER BY 2 DESC LIMIT 1))";
 
-// Of all that hold back vacuum, the oldest: its age, what it is, and the statement that ends it. The text of a query is
-// the users' data, and anybody may read a finding.
+// Of all that hold back vacuum, the oldest: its age, what it is, and the statement that ends it. Anybody may read a
+// finding, so it has neither the text of a query nor the name of a prepared transaction.
 constexpr const char* kOldestHolder = R"(SET LOCAL lock_timeout = 50;
 SELECT GREATEST(age(backend_xid), age(backend_xmin)), format('the session with pid %s', pid),
     format('SELECT pg_terminate_backend(%s)', pid)
   FROM pg_stat_get_activity(NULL) WHERE backend_type <> 'autovacuum worker' AND pid <> pg_backend_pid()
-UNION ALL SELECT age(transaction), format('the prepared transaction %L', gid), format('ROLLBACK PREPARED %L', gid)
+UNION ALL SELECT age(transaction), format('the prepared transaction with the ID %s', transaction),
+    format('ROLLBACK PREPARED with the gid that pg_prepared_xacts has for transaction %s', transaction)
   FROM pg_prepared_xact()
 UNION ALL SELECT GREATEST(age(xmin), age(catalog_xmin)), format('the slot %s', slot_name),
     format('SELECT pg_drop_replication_slot(%L)', slot_name) FROM pg_get_replication_slots()

@@ -37,10 +37,11 @@ void RehearsalReport::add(const Trial& trial, std::span<const char* const> check
   if (const Probed* result = trial.result(now_)) {
     for (const auto& [check, findings] : result->findings) {
       auto& told = all_.probes[check];
-      for (const auto& [says, next, kind, if_serving, unreached] : findings) {
+      for (const auto& [says, next, kind, if_serving, unreached, for_admin] : findings) {
         told.push_back({says, next.text(), kind != ProbeFinding::Kind::kFailed, kind == ProbeFinding::Kind::kExcused,
                         if_serving, unreached});
         if (!next.action.empty()) told.back().step = next;
+        told.back().for_admin = for_admin;
       }
     }
     model::codec::Reader().read_members(model::encode(result->inventory), all_.inventory);  // the parts that it has

@@ -24,6 +24,7 @@ struct ProbeFinding {
   Kind kind = Kind::kFailed;
   std::string if_serving = {};  // it counts only while this other member serves
   bool unreached = false;       // no server has answered the login
+  std::optional<model::AdminText> for_admin = {};
 };
 using ProbeFindings = std::vector<ProbeFinding>;
 

@@ -9,7 +9,7 @@ import {duration} from "./words.js";
 const kShownAfterSeconds = 3, kDeepest = 4;
 
 function nameOf({kind, name, pid}) {
-  if (kind === "prepared") return `prepared transaction ${name}`;
+  if (kind === "prepared") return `prepared transaction ${name ?? ""}`.trim();
   return kind === "server" ? `${name} ${pid}` : `session ${pid}`;
 }
 
@@ -43,7 +43,7 @@ async function isAdmin(login) {
 function show(top) {
   const queues = top.members.flatMap(({name, activity}) =>
     (activity?.lock_queues ?? []).filter((queue) => queue.longest_wait_seconds >= kShownAfterSeconds).map((queue, i) => queueOf(name, queue, i)));
-  const logIn = () => openAdminLogin("The texts of queries are your users' data. Only an admin of the REST API sees them.", isAdmin);
+  const logIn = () => openAdminLogin("Only an admin of the REST API sees the users, applications and queries of sessions.", isAdmin);
   byId("blockers").hidden = queues.length === 0;
   draw("queues", queues, queues.length > 0 && !showsQueries(top) && el("button", {type: "button", id: "show-queries", click: logIn}, "Log in to see the queries"));
 }

@@ -202,6 +202,8 @@ def test_prepared_and_old_transactions_are_named_with_their_statements(herd, ses
     harmless = sessions.open().begin("SELECT 1")
     assert "old_transaction" not in herd.causes()
     with configured(herd, "matriarch.health.old_transaction_after", "2s"):
+        finding(herd, "old_transaction", "'harmless'")
+        assert not [path for path in ("/matriarch/status", "/matriarch/report", "/matriarch/top") if "harmless" in sessions.node.get(path, timeout=30)[1]]
         for words in ("'harmless'", f"session {snapshot.pid}"):
             sessions.node.query(finding(herd, "old_transaction", words)["steps"][0]["action"])
         wait_until_gone(herd, "old_transaction")
@@ -222,7 +224,7 @@ def test_queries_are_only_for_an_admin_and_stay_text(herd, sessions):
     node = sessions.node
     node.query("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0")
     sessions.open(dbname="latin", client_encoding="LATIN1").begin("SELECT 'Müller'")
-    root = sessions.open().begin(f"SELECT * FROM orders WHERE card = '{SECRET} \x1b]0;title\x07 \u202e' -- a remark\n")
+    root = sessions.open(application_name="payroll").begin(f"SELECT * FROM orders WHERE card = '{SECRET} \x1b]0;title\x07 \u202e' -- a remark\n")
     waiting = sessions.pile_up("orders", readers=1)
     finding(herd, "lock_queue")
     shown = herd.do("top")
@@ -232,7 +234,10 @@ def test_queries_are_only_for_an_admin_and_stay_text(herd, sessions):
         assert SECRET in by_hand.send(node, "GET", path, ADMIN).text
         for login in (None, OPERATOR, (ADMIN[0], "wrong")):
             told = by_hand.send(node, "GET", path, login)
-            assert told.status_code == 200 and str(root.pid) in told.text and not re.search('orders|"client": "|"query"', told.text)
+            assert told.status_code == 200 and str(root.pid) in told.text and not re.search('orders|payroll|"client": "|"query"', told.text)
+    for path in ("/matriarch/status", "/matriarch/report"):
+        assert f"behind session {root.pid}, idle" in (told := node.get(path, timeout=30)[1]) and "payroll" not in told
+    assert "application payroll" in herd.says("status", code=1) and "payroll" not in herd.says("status", "--public", code=1)
     [session] = queue_of(herd, waiting=2)["to_end"]
     for login, status in ((None, 401), (OPERATOR, 403)):
         assert by_hand.send(node, "POST", "/matriarch/activity/end", login, json={"session": session}).status_code == status
@@ -244,6 +249,7 @@ def test_queries_are_only_for_an_admin_and_stay_text(herd, sessions):
     herd.do("top", "--end", session, "--force")
     for one in waiting:
         one.finish()
+    assert "payroll" in herd.do("events", "--audit") and "payroll" not in node.get("/matriarch/events")[1]
     told += [herd.do("events", "--json"), node.log.read_text(errors="replace")]
     assert SECRET not in "".join(told)
 

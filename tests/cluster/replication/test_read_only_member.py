@@ -83,7 +83,7 @@ def test_readers_behind_replay_are_told_of_the_report_that_it_waits_for(herd):
         for session in later:
             session.send("SELECT count(*) FROM sales")
         cause = system.wait_until(lambda: herd.causes().get("lock_queue"), 60, lambda: herd.ctl("status").stdout, every_s=1)
-        assert f"behind session {report.pid} " in cause["text"]
+        assert f"behind session {report.pid}," in cause["text"]
         assert reader.query(cause["steps"][0]["sql"]) == [(True,)]
         assert [session.finish().cursor.fetchone() for session in later] == [(ROWS,)] * 2
 

@@ -15,7 +15,8 @@ LOGIN = ("node", f"{SECRET}-of-the-api")
 LDAP = f"host ldap all 10.9.0.0/16 ldap ldapserver=a ldapbasedn=b ldapbinddn=c ldapbindpasswd={SECRET}-of-ldap"
 HBA = ["local all all trust", LDAP, "host all,replication all all scram-sha-256"]
 # The commands fail, so that whatever tells of a failure has a reason to quote them.
-PARAMETERS = {"archive_mode": "on", "archive_command": f"false {SECRET}-by-position %p", "app.jwt_secret": f"{SECRET}-of-the-app"}
+PARAMETERS = {"archive_mode": "on", "archive_command": f"false {SECRET}-by-position %p", "app.jwt_secret": f"{SECRET}-of-the-app",
+              "app.pepper": f"{SECRET}-under-any-name"}
 SHARED = {"parameters": PARAMETERS, "recovery_conf": {"restore_command": f"PGPASSWORD={SECRET}-by-name false %f"}, "pg_hba": HBA}
 
 
@@ -59,7 +60,7 @@ def paths_that_answer_get(herd):
 
 def test_no_route_shows_a_secret(herd):
     leader = herd.leader()
-    changed = {"archive_command": f"false {SECRET}-of-later %p", "app.jwt_secret": f"{SECRET}-of-later"}
+    changed = {"archive_command": f"false {SECRET}-of-later %p", "app.jwt_secret": f"{SECRET}-of-later", "app.key": f"{SECRET}-of-a-key"}
     assert send(leader, "PATCH", "/config", LOGIN, json={"postgresql": {"parameters": changed}}).status_code == 200
     assert send(leader, "POST", "/reload", ("node", f"{SECRET}-mistyped")).status_code == 401
     leader.query("SELECT pg_create_restore_point('archive it'), pg_switch_wal()")

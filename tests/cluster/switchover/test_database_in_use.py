@@ -71,9 +71,17 @@ def wait_primary(herd, node, deadline_s=15):
     system.wait_until(lambda: node.get("/primary")[0] == 200, deadline_s, lambda: f"{node.name} is the primary{herd.diagnosis}")
 
 
+def start_with_login(herd):
+    """Only an admin sees the users and applications of sessions."""
+    for node in herd.nodes:
+        node.extra = {"restapi": {"authentication": {"username": "admin", "password": "of the test"}}}
+    herd.start()
+
+
 def ended_on(node):
-    events = json.loads(node.get("/matriarch/events")[1])
-    return "; ".join(event["details"]["sessions"] for event in events if event["kind"] == "sessions_ended")
+    assert "application" not in "".join(event["details"].get("sessions", "") for event in json.loads(node.get("/matriarch/events")[1]))
+    events = [json.loads(line) for line in node.herd.do("events", "--json", node=node).splitlines()]
+    return "; ".join(event["details"]["sessions"] for event in events if event["kind"] == "sessions_ended" and event["member"] == node.name)
 
 
 @contextlib.contextmanager
@@ -109,7 +117,7 @@ def silent_receivers(herd, node):
 @pytest.mark.smoke
 def test_a_switchover_ends_who_holds_up_replay_and_no_other(build):
     with EtcdHerd(build, size=2, dynamic=SYNCHRONOUS) as herd:
-        herd.start()
+        start_with_login(herd)
         for conflict in CONFLICTS:
             herd.wait_healthy()
             new = herd.candidate()
@@ -152,7 +160,7 @@ def test_a_reader_that_does_not_end_refuses_a_switchover_but_not_a_failover(buil
         client = old.connect()
         with suspended(reader.get_backend_pid()):
             code, said = switch_over(herd, new)
-            assert code == 1 and "application report" in said and "nothing was stopped" in said, said
+            assert code == 1 and f"session {reader.get_backend_pid()}" in said and "nothing was stopped" in said, said
             assert lives(client)
             old.kill_everything()
             wait_primary(herd, new, 30)
@@ -162,7 +170,7 @@ def test_a_reader_that_does_not_end_refuses_a_switchover_but_not_a_failover(buil
 @pytest.mark.smoke
 def test_no_receiver_holds_up_a_switchover_a_restart_or_a_stop(build):
     with Herd(build, dynamic=SYNCHRONOUS) as herd:
-        herd.start()
+        start_with_login(herd)
         old, new = herd.leader(), herd.candidate()
         with silent_receivers(herd, old):
             assert "application capture" in switch_over(herd, new, "--dry-run")[1]
@@ -181,7 +189,7 @@ def test_no_receiver_holds_up_a_switchover_a_restart_or_a_stop(build):
 @pytest.mark.parametrize("dynamic", [PATIENT, SYNCHRONOUS], ids=["asynchronous", "synchronous"])
 def test_a_session_that_does_not_end_is_fenced(build, dynamic):
     with EtcdHerd(build, size=2, dynamic=dynamic) as herd:
-        herd.start()
+        start_with_login(herd)
         old, new = herd.leader(), herd.candidate()
         old.query("CREATE TABLE last AS SELECT 1 id", "CREATE USER writer PASSWORD 'secret'")  # named as a process of the server
         stuck = psycopg2.connect(old.dsn(), user="writer", password="secret", application_name="stuck")

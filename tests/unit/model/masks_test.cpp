@@ -45,6 +45,31 @@ TEST(Masks, HideEverySecretAndNothingThatProgramsGoBy) {
   EXPECT_EQ(with_masks(shown), shown);
 }
 
+TEST(Masks, HideWhatIsNotKnownToBeHarmless) {
+  const json::object document = object_of(R"({
+    "mytool": {"endpoint": "Sesame", "pin": 4711, "enabled": true},
+    "matriarch": {"values": "Sesame", "pgbouncer": {"password": {"Sesame": null}}},
+    "bootstrap": {"dcs": {"postgresql": {"parameters": {"app.pepper": "Sesame"}}}},
+    "postgresql": {"wal_g": {"bucket": "Sesame"}, "parameters_replica": {"app.hmac": "Sesame"},
+                   "pg_hba": ["host all all all oauth issuer=i scope=s validator.salt2=Sesame"],
+                   "parameters": {"app.encryptionkey": "Sesame", "work_mem.x": "Sesame", "new_in_20": "Sesame",
+                                  "ssl_passphrase_command": "Sesame", "primary_conninfo": "Sesame"}}})");
+  const json::object shown = with_masks(document);
+  EXPECT_THAT(json::serialize(shown), testing::AllOf(Not(HasSubstr("Sesame")), Not(HasSubstr("4711"))));
+  EXPECT_EQ(with_real_values(shown, document), document);
+}
+
+TEST(Masks, ShowWhatPatroniRoutersAndImportsRead) {
+  const json::object document = object_of(R"({
+    "loop_wait": 10, "synchronous_mode": "quorum", "ignore_slots": [{"name": "a", "type": "logical"}],
+    "standby_cluster": {"port": 5432, "create_replica_methods": ["basebackup"]},
+    "matriarch": {"routers": {"a": {"host": "h", "port": 6432}}, "import": {"to": ["h:1"]}, "failover": {"takeover_after": "2s"}},
+    "postgresql": {"use_slots": true, "basebackup": ["verbose", {"max-rate": "100M"}], "wal_g": {"no_params": 1},
+                   "recovery_conf": {"recovery_min_apply_delay": "1h"},
+                   "parameters": {"Work_Mem": "4MB", "TimeZone": "UTC", "max_connections": 100, "pg_stat_statements.max": 9}}})");
+  EXPECT_EQ(with_masks(document), document);
+}
+
 TEST(Masks, HideTheValuesOfAPendingRestart) {
   const auto member = member_with_masks(object_of(R"({"tags": {"shard_key": "7"}, "pending_restart_reason": {
       "ext.password": {"old_value": "Sesame", "new_value": "Sesame2"}, "port": {"old_value": "1", "new_value": "2"}}})"));

@@ -1,6 +1,6 @@
 
 #include "operations/model/backup_steps.hpp"
-#include "model/masks.hpp"
+#include "model/secrets.hpp"
 #include "model/timestamp.hpp"
 #include "node_files/backup_repository.hpp"
 #include "operations/steps/backup/archived_line.hpp"
