@@ -31,7 +31,8 @@
 static const char* kept_by_pool = NULL;
 static bool may_have_set = false;  // in this transaction
 static bool is_resetting = false, is_copying = false;
-static bool is_held = false;  // from a COPY that has failed until the next reset
+static bool has_begun = false;  // the client has opened a transaction block
+static bool is_held = false;    // from a COPY that has failed until the next reset
 enum { kBetweenLooksMs = 5000 };
 static TimeoutId next_look = MAX_TIMEOUTS;
 static uint64 received_at_end = 0, received_at_look = 0;  // of the last transaction; by end_if_held
@@ -205,19 +206,28 @@ static void on_object_access(ObjectAccessType access, Oid catalog, Oid object, i
     refuse("a session's advisory lock", "pg_advisory_xact_lock() works here. ");
 }
 
+// Before 1.21, PgBouncer can take a connection away in the middle of a pipeline, with the BEGIN and what has followed.
+// Pipelines use the extended protocol, where a COMMIT has no destination (pquery.c, PortalRunMulti).
+// IsTransactionBlock() does not tell: from PostgreSQL 18 on, a pipeline runs in an implicit block.
+static void refuse_commit_without_begin(const TransactionStmt* command, CommandDest destination) {
+  const TransactionStmtKind kind = command->kind;
+
+  if (kind == TRANS_STMT_COMMIT && destination == DestNone && !has_begun)
+    ereport(ERROR, (errcode(ERRCODE_NO_ACTIVE_SQL_TRANSACTION),
+                    errmsg("there is no transaction to commit: the transaction pool may have lost its beginning")));
+  if (kind == TRANS_STMT_BEGIN || kind == TRANS_STMT_START) has_begun = true;
+  if (kind == TRANS_STMT_COMMIT || kind == TRANS_STMT_ROLLBACK || kind == TRANS_STMT_PREPARE)
+    has_begun = has_begun && command->chain;
+}
+
 // Each makes up for a fault of PgBouncer.
 static void watch_over_pool(const Node* statement, CommandDest destination) {
   // It takes no notice of a reset that has failed, and would give the session to the next client.
   if (IsA(statement, DiscardStmt) && castNode(DiscardStmt, statement)->target == DISCARD_ALL)
     ExitOnAnyError = is_resetting = true;
-  // Before 1.21 it can take a connection away in the middle of a pipeline, with the BEGIN and what has followed.
-  // Pipelines use the extended protocol, where a COMMIT has no destination (pquery.c, PortalRunMulti).
-  if (IsA(statement, TransactionStmt) && castNode(TransactionStmt, statement)->kind == TRANS_STMT_COMMIT &&
-      destination == DestNone && !IsTransactionBlock())
-    ereport(ERROR, (errcode(ERRCODE_NO_ACTIVE_SQL_TRANSACTION),
-                    errmsg("there is no transaction to commit: the transaction pool may have lost its beginning")));
+  if (IsA(statement, TransactionStmt)) refuse_commit_without_begin(castNode(TransactionStmt, statement), destination);
   if (IsA(statement, CopyStmt) && castNode(CopyStmt, statement)->is_from) is_copying = true;
-  if (is_resetting) is_held = false;
+  if (is_resetting) is_held = has_begun = false;
 }
 
 void guard_pooled_statement(const Node* statement, CommandDest destination) {

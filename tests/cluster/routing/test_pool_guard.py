@@ -90,7 +90,7 @@ def test_an_error_after_a_reset_ends_no_session(pooled):
     assert execute(pooled, "SELECT 1") == [(1,)]
 
 
-@pytest.mark.parametrize("begin, rows", [("BEGIN;", 1), ("", 0)])
+@pytest.mark.parametrize("begin, rows", [("BEGIN;", 1), ("BEGIN;\nCOMMIT AND CHAIN;", 1), ("", 0)])
 def test_the_end_of_a_pipeline_whose_beginning_was_lost_commits_nothing(server, begin, rows):
     body = f"{begin}\nINSERT INTO rows VALUES (1);\nCOMMIT;"
     if server.ask("SHOW server_version_num") < [("140000",)]:  # its pgbench has no pipelines
