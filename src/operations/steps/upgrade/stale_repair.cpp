@@ -205,11 +205,12 @@ void describe_cost(const std::string& database, const StaleObjects& objects, Wor
 class DatabaseRepair {
  public:
   DatabaseRepair(const Upgrade& upgrade, const UpgradeOrder& order, const std::string& database, Aftercare& found)
-      : order_(order),
+      : upgrade_(upgrade),
+        order_(order),
         database_(database),
         found_(found),
         session_(login_for_repairs(upgrade.node, database)),
-        objects_(stale_objects(session_, upgrade, order.stale_indexes.at(database), order.changed_extensions)) {}
+        objects_(survey()) {}
 
   // Returns why the database stays closed. Unique indexes come first: an UPDATE of a published table needs its key.
   Words open() {
@@ -239,7 +240,7 @@ class DatabaseRepair {
     const std::size_t failures_before = found_.failures.size();
     for (const bool blocks_clients : {true, false}) rebuild_indexes(blocks_clients);
     for (const std::string& index : session_.ask_column(kLeftovers)) {
-      if (std::ranges::contains(objects_, index, &StaleObject::name)) run_for_index("DROP INDEX CONCURRENTLY", index);
+      if (std::ranges::contains(survey(), index, &StaleObject::name)) run_for_index("DROP INDEX CONCURRENTLY", index);
     }
     if (found_.failures.size() == failures_before) {
       const std::string names = sql_literal(json::serialize(json::value_from(order_.stale_indexes.at(database_))));
@@ -250,6 +251,10 @@ class DatabaseRepair {
   }
 
  private:
+  StaleObjects survey() {
+    return stale_objects(session_, upgrade_, order_.stale_indexes.at(database_), order_.changed_extensions);
+  }
+
   void run_for_index(const char* command, const std::string& index) {
     const std::string statement = fmt::format("{} {}", command, index);
     tell_progress(statement);
@@ -303,6 +308,7 @@ class DatabaseRepair {
         fmt::format("rows now violate {}, so it is marked NOT VALID. Fix them, and run VALIDATE CONSTRAINT", title));
   }
 
+  const Upgrade& upgrade_;
   const UpgradeOrder& order_;
   const std::string& database_;
   Aftercare& found_;
