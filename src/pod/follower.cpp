@@ -18,6 +18,7 @@
 #include "pod/shared_configuration.hpp"
 #include "pod/start.hpp"
 #include "system/file.hpp"
+#include "system/proc.hpp"
 
 namespace matriarch::pod {
 namespace {
@@ -163,7 +164,8 @@ class Follower {
     }
   }
 
-  const pid_t agent_ = ::getppid();
+  // Our parent is the reaper that the agent has started (system/reaper.hpp).
+  const pid_t agent_ = system::process_stat(::getppid()).value().parent;
   Pod pod_;
   Words troubles_{""};
   Retries restarts_, backups_;

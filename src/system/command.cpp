@@ -8,14 +8,19 @@
 #include <algorithm>
 #include <cctype>
 #include <csignal>
+#include <format>
 #include <sstream>
 #include <utility>
 
+#include "system/file.hpp"
 #include "system/process_tree.hpp"
+#include "system/reaper.hpp"
 
 namespace matriarch::system {
 namespace {
 
+using Clock = std::chrono::steady_clock;
+constexpr std::chrono::seconds kSecond{1};
 constexpr std::string_view kSetAside = "MATRIARCH_ASIDE_";
 
 bool listen_to(const Fd& news, const Fd& source) {
@@ -41,6 +46,15 @@ bool await_end(RunningCommand& running, std::chrono::steady_clock::time_point de
     ::poll(&wanted, 1, static_cast<int>(left.count()));
   }
   return true;
+}
+
+void end_command(RunningCommand& running) {
+  if (running.grace().count() > 0) running.terminate();
+  if (await_end(running, Clock::now() + running.grace())) return;
+  running.kill();
+  if (await_end(running, Clock::now() + kSecond) || !running.report_survivors()) return;
+  while (!await_end(running, Clock::now() + kSecond)) {
+  }
 }
 
 bool names_an_error(std::string line) {
@@ -71,17 +85,18 @@ std::string CommandResult::describe() const {
 }
 
 SystemResult<CommandResult> run(Command command, std::chrono::milliseconds limit, const std::function<void()>& watch) {
-  using Clock = std::chrono::steady_clock;
-  constexpr std::chrono::seconds kSecond{1};
   auto running = RunningCommand::start(std::move(command));
   if (!running) return std::unexpected(running.error());
-  for (const auto deadline = Clock::now() + limit; Clock::now() < deadline;) {
-    if (await_end(*running, std::min(deadline, Clock::now() + kSecond))) return running->finish(false);
-    if (watch) watch();
+  try {
+    for (const auto deadline = Clock::now() + limit; Clock::now() < deadline;) {
+      if (await_end(*running, std::min(deadline, Clock::now() + kSecond))) return running->finish(false);
+      if (watch) watch();
+    }
+  } catch (...) {
+    end_command(*running);
+    throw;
   }
-  if (running->grace().count() > 0) running->terminate();
-  if (!await_end(*running, Clock::now() + running->grace())) running->kill();
-  await_end(*running, Clock::now() + kSecond);
+  end_command(*running);
   return running->finish(true);
 }
 
@@ -115,7 +130,8 @@ SystemResult<RunningCommand> RunningCommand::start(Command command) {
       .argv = command.argv,
       .environment = command.inherits_environment ? environment_with(command.environment) : command.environment,
       .working_directory = command.working_directory,
-      .new_session = !command.shares_terminal};
+      .new_session = !command.shares_terminal,
+      .reaping = command.kills_leftovers ? Reaping::kStrict : Reaping::kOnOrder};
   RunningCommand running(std::move(command));
   const Command& wanted = running.command_;
   running.news_ = Fd(::epoll_create1(EPOLL_CLOEXEC));
@@ -150,15 +166,25 @@ bool RunningCommand::take_news() {
 }
 
 void RunningCommand::terminate() const {
-  ::kill(-child_.pid, SIGTERM);
+  (void)send_signal(child_.pidfd, kReaperTerminates);  // fails only if it has ended
 }
 
-// The root is stopped first, so that nothing forks away while the tree is read.
 void RunningCommand::kill() const {
-  (void)send_signal(child_.pidfd, SIGSTOP);
-  ProcessTree(256).signal_descendants(child_.pid, SIGKILL);
-  (void)send_signal(child_.pidfd, SIGKILL);
-  ::kill(-child_.pid, SIGKILL);
+  (void)send_signal(child_.pidfd, kReaperKills);
+}
+
+bool RunningCommand::report_survivors() const {
+  if (!command_.on_survivors) return false;
+  std::string names;
+  ProcessTree tree(16);
+  for (const ProcessStat& process : tree.descendants(child_.pid)) {
+    if (process.has_ended()) continue;
+    // Not its arguments: they may hold a password.
+    const std::string name = read_file("/proc/" + std::to_string(process.pid) + "/comm", 64).value_or("");
+    names += std::format("{}{} (pid {})", names.empty() ? "" : ", ", name.substr(0, name.find('\n')), process.pid);
+  }
+  if (!names.empty()) command_.on_survivors(names);
+  return true;
 }
 
 CommandResult RunningCommand::finish(bool timed_out) {

@@ -27,6 +27,11 @@ struct Command {
   bool shares_terminal = false;        // it reads our input, and Ctrl-C reaches it. Else it has a session of its own
   std::function<void(std::string_view line)> on_error_line = {};  // as it comes, ended by \n or \r
   std::chrono::milliseconds grace{0};  // between SIGTERM and SIGKILL when it has to end; 0: SIGKILL at once
+  // If it fails or we end, its descendants are killed too: they might still write into its directory.
+  bool kills_leftovers = false;
+  // With this, nobody continues while a descendant has survived SIGKILL, as another user's process does, or one that
+  // waits for a disk. It is called once, with their names. Without it they get one second.
+  std::function<void(std::string survivors)> on_survivors = {};
 };
 
 struct CommandResult {
@@ -59,14 +64,16 @@ class RunningCommand {
   RunningCommand(RunningCommand&&) = default;
   ~RunningCommand();
 
-  pid_t pid() const { return child_.pid; }
+  pid_t pid() const { return child_.program; }
   std::chrono::milliseconds grace() const { return command_.grace; }
   // Readable when the program has written something, or has ended.
   int news() const { return news_.get(); }
-  // Never blocks. True when it has ended.
+  // Never blocks. True when it has ended; after terminate() or kill(), when all its descendants have ended too.
   bool take_news();
-  void terminate() const;  // SIGTERM to its process group
-  void kill() const;       // SIGKILL to its session, and to everything that descends from it
+  void terminate() const;  // SIGTERM to it and to all its descendants, in any session
+  void kill() const;       // SIGKILL to the same
+  // Calls on_survivors. False if the command has none, so that nobody waits for them.
+  bool report_survivors() const;
   // Others may hold its pipes open: nobody waits for them.
   CommandResult finish(bool timed_out);
 

@@ -13,6 +13,8 @@
 #include <cstring>
 #include <string_view>
 
+#include "system/reaper.hpp"
+
 #ifndef P_PIDFD
 #define P_PIDFD static_cast<idtype_t>(3)
 #endif
@@ -20,7 +22,7 @@
 namespace matriarch::system {
 namespace {
 
-enum class Step : int { kSession, kCgroup, kDirectory, kDescriptors, kExec };
+enum class Step : int { kReaper, kSession, kCgroup, kDirectory, kDescriptors, kExec };
 
 struct ChildFailure {
   int code = 0;
@@ -29,6 +31,8 @@ struct ChildFailure {
 
 std::string describe(Step step, const SpawnOptions& options) {
   switch (step) {
+    case Step::kReaper:
+      return "start a reaper for " + options.argv[0];
     case Step::kSession:
       return "start a session for " + options.argv[0];
     case Step::kCgroup:
@@ -74,6 +78,7 @@ struct Plan {
   int first_free = 3;  // above every target of a redirection
   bool new_session = false;
   int cgroup_procs = -1;
+  std::optional<Reaper> reaper = {};
   int report = -1;         // where a failure is told; -1: stderr, to people
 };
 
@@ -123,8 +128,19 @@ void complain(const char* program, int code) {
   ::_exit(127);
 }
 
+// The report begins with the pid of the program's process, or 0 if there is none.
+void go_below_reaper(Plan& plan) {
+  if (plan.new_session) ::setsid();  // cannot fail in a new process
+  const pid_t program = plan.reaper->fork_command() ? ::getpid() : 0;
+  const int why = errno;
+  [[maybe_unused]] const ssize_t written = ::write(plan.report, &program, sizeof program);
+  errno = why;
+  if (program == 0) give_up(plan, Step::kReaper);
+}
+
 [[noreturn]] void become(Plan& plan) {
   forget_signal_handlers();
+  if (plan.reaper) go_below_reaper(plan);
   if (plan.new_session && ::setsid() < 0) give_up(plan, Step::kSession);
   if (plan.cgroup_procs >= 0 && ::write(plan.cgroup_procs, "0", 1) != 1) give_up(plan, Step::kCgroup);
   if (plan.directory != nullptr && ::chdir(plan.directory) != 0) give_up(plan, Step::kDirectory);
@@ -153,13 +169,14 @@ class SignalsBlocked {
 };
 
 // Blocks until the child's exec closed the pipe (nothing) or the child reported why it could not.
-std::optional<ChildFailure> read_report(const Fd& pipe) {
-  ChildFailure failure;
+template <typename Report>
+std::optional<Report> read_report(const Fd& pipe) {
+  Report report{};
   ssize_t size = -1;
   do {
-    size = ::read(pipe.get(), &failure, sizeof failure);
+    size = ::read(pipe.get(), &report, sizeof report);
   } while (size < 0 && errno == EINTR);
-  if (size == static_cast<ssize_t>(sizeof failure)) return failure;
+  if (size == static_cast<ssize_t>(sizeof report)) return report;
   return std::nullopt;
 }
 
@@ -181,6 +198,7 @@ SystemResult<Child> spawn(const SpawnOptions& options) {
             .redirections = options.redirections,
             .new_session = options.new_session,
             .cgroup_procs = options.cgroup_procs};
+  if (options.reaping != Reaping::kNone) plan.reaper.emplace(options.reaping == Reaping::kStrict);
   if (!options.working_directory.empty()) plan.directory = options.working_directory.c_str();
   for (const Redirection& each : plan.redirections) plan.first_free = std::max(plan.first_free, each.target + 1);
 
@@ -204,16 +222,17 @@ SystemResult<Child> spawn(const SpawnOptions& options) {
 
   auto pidfd = open_pidfd(pid);
   if (!pidfd) {
-    ::kill(pid, SIGKILL);
+    ::kill(pid, plan.reaper ? kReaperKills : SIGKILL);
     reap_now(pid);
     return std::unexpected(pidfd.error());
   }
   if (!options.await_exec) return Child{.pid = pid, .pidfd = std::move(*pidfd)};
-  if (const auto failure = read_report(from_child)) {
+  const pid_t program = plan.reaper ? read_report<pid_t>(from_child).value_or(-1) : -1;
+  if (const auto failure = read_report<ChildFailure>(from_child)) {
     reap_now(pid);
     return failed_with(failure->code, describe(failure->step, options));
   }
-  return Child{.pid = pid, .pidfd = std::move(*pidfd)};
+  return Child{.pid = pid, .pidfd = std::move(*pidfd), .program = program};
 }
 
 std::string describe(ExitStatus status) {

@@ -19,6 +19,13 @@ struct Redirection {
   int source = -1;  // ours; stays open here
 };
 
+// What becomes of the program's descendants (reaper.hpp).
+enum class Reaping {
+  kNone,     // no reaper: the program is our child
+  kOnOrder,  // they end when the reaper is told so
+  kStrict,   // also when the program fails, and when we end
+};
+
 struct SpawnOptions {
   std::vector<std::string> argv;  // argv[0] is the program, looked up in our PATH when it has no slash
   std::optional<std::vector<std::string>> environment = {};  // "NAME=value" each; absent: ours
@@ -32,11 +39,13 @@ struct SpawnOptions {
   // False: NOTIFY_SOCKET and WATCHDOG_* are left out of the environment. A PostgreSQL that some script runs would tell systemd
   // that our service is stopping.
   bool speaks_for_service = false;
+  Reaping reaping = Reaping::kNone;  // REQUIRES for a reaper: await_exec
 };
 
 struct Child {
   pid_t pid = -1;
-  Fd pidfd;  // readable (poll) once the child has ended; close-on-exec
+  Fd pidfd;            // readable (poll) once the child has ended; close-on-exec
+  pid_t program = -1;  // set if the child is a reaper: the process of the program
 };
 
 // Starts the program with our user, no blocked or ignored signal, and no descriptor but 0, 1, 2 and the redirections.

@@ -109,6 +109,9 @@ asio::awaitable<std::optional<json::object>> Steps::run_process(json::object req
     for (const auto& [name, value] : place_.configuration.source().environment)
       child.environment.push_back(fmt::format("{}={}", name, value));
     child.on_error_line = [watch](std::string_view line) { watch.on_progress(std::string(line)); };
+    child.on_survivors = [watch](const std::string& names) {
+      watch.on_progress(operations::waiting_for_survivors(names));
+    };
     postgres::MayGoOn may_go_on;
     if (watch.goes_on) {
       may_go_on = [watch, process](pid_t pid) {

@@ -44,13 +44,19 @@ std::string last_lines(std::string_view text, std::size_t count) {
   return joined(lines, "\n");
 }
 
+std::string waiting_for_survivors(const std::string& names) {
+  return "waiting for processes that could not be killed: " + names;
+}
+
 std::string run(Words command, const Running& how) {
   const std::string name = fs::path(command.front()).filename();
   system::Command whole{.argv = std::move(command),
                         .environment = how.environment,
                         .working_directory = how.directory,
                         .output_file = how.output_file,
-                        .on_error_line = how.on_error_line};
+                        .on_error_line = how.on_error_line,
+                        .kills_leftovers = true,
+                        .on_survivors = [](const std::string& names) { tell_progress(waiting_for_survivors(names)); }};
   whole.environment.emplace_back("LC_ALL=C");
   auto outcome = system::run(std::move(whole), how.limit, how.watch);
   if (!outcome)

@@ -41,7 +41,9 @@ struct Running {
 };
 // Runs a program and returns its output. If it fails, this throws Failure with the program's last words.
 std::string run(Words command, const Running& how = {});
-// The same for output of any length.
+// The progress line for system::Command::on_survivors.
+std::string waiting_for_survivors(const std::string& names);
+// As run(), for output of any length.
 void run_into(const fs::path& file, Words command, Running how);
 std::string last_lines(std::string_view text, std::size_t count);
 

@@ -18,6 +18,7 @@
 #include "postgres/lifecycle/stop.hpp"
 #include "postgres/logins/users.hpp"
 #include "postgres/repair/handed_conninfo.hpp"
+#include "postgres/repair/transfer.hpp"
 #include "model/placeholders.hpp"
 
 namespace matriarch::postgres {
@@ -75,7 +76,7 @@ asio::awaitable<Outcome> run_custom_method(std::shared_ptr<Site> site, model::Bo
   if (!how.no_params) parameters = {{"scope", site->settings->scope}, {"datadir", site->data_directory()}};
   parameters.insert(parameters.end(), how.parameters.begin(), how.parameters.end());
   Command request{.argv = command_with_parameters(*words, parameters), .captures_output = false, .grace = model::Milliseconds(1000)};
-  const auto outcome = co_await run_child(site->files, std::move(request), kNever);
+  const auto outcome = co_await run_on_data(*site, std::move(request), nullptr);
   if (!outcome) co_return failure(fmt::format("bootstrap method {} could not be started: {}", how.method, outcome.error()));
   if (!outcome->success()) co_return failure(fmt::format("bootstrap method {} {}", how.method, outcome->describe()));
   co_return Outcome();

@@ -71,7 +71,9 @@ asio::awaitable<void> end(Running& running) {
     if (asked.ended) co_return;
   }
   running.kill();
-  co_await wait_for_end(running, deadline_in(model::Milliseconds(1000)));
+  Waited killed = co_await wait_for_end(running, deadline_in(model::Milliseconds(1000)));
+  if (killed.ended || !running.report_survivors()) co_return;
+  while (!killed.ended) killed = co_await wait_for_end(running, deadline_in(model::Milliseconds(1000)));
 }
 
 }  // namespace

@@ -200,7 +200,7 @@ asio::awaitable<Outcome> run_method(Site& site, const model::ReplicaMethod& meth
   request.argv = method_arguments(site, method, source.text);
   if (request.argv.empty()) co_return impossible(fmt::format("the command of replica method {} cannot be split into words", method.name));
   request.environment = source.environment;
-  const auto outcome = co_await run_child(site.files, std::move(request), kNever);
+  const auto outcome = co_await run_on_data(site, std::move(request), nullptr);
   if (!outcome) co_return failure(fmt::format("replica method {} could not be started: {}", method.name, outcome.error()));
   if (!outcome->success()) co_return failure(fmt::format("replica method {} {}", method.name, outcome->describe()));
   co_return Outcome();

@@ -143,6 +143,19 @@ void begin_transfer(Site& site, model::PostgresState state) {
     note_complaint(site, {});
 }
 
+asio::awaitable<model::Result<CommandResult>> run_on_data(Site& site, Command request, MayGoOn may_go_on) {
+  request.kills_leftovers = true;
+  request.on_survivors = [&site, program = request.argv.at(0)](const std::string& survivors) {
+    const std::string says = fmt::format(
+        "waiting for processes of {} that could not be killed, because they may still write into {}: {}. If they "
+        "belong to another user, kill them as root",
+        program, site.data_directory(), survivors);
+    site.warn(says);
+    note_complaint(site, {model::TroubleKind::kCopyStalls, says});
+  };
+  return run_child(site.files, std::move(request), kNever, std::move(may_go_on));
+}
+
 asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, Transfer what, const ports::Source& source,
                                                            Command request) {
   const auto watch = std::make_shared<StallWatch>(site, what, source);
@@ -154,7 +167,7 @@ asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, Transfer 
   MayGoOn may_go_on = [watch](pid_t tool) { return watch->may_go_on(tool); };
   model::Result<CommandResult> outcome;
   try {
-    outcome = co_await run_child(site.files, std::move(request), kNever, std::move(may_go_on));
+    outcome = co_await run_on_data(site, std::move(request), std::move(may_go_on));
   } catch (...) {
     watch->withdraw_complaint();
     throw;

@@ -10,9 +10,13 @@ namespace matriarch::postgres {
 // know.
 void begin_transfer(Site& site, model::PostgresState state);
 
+// As run_child(), for a program that writes into the data directory. Unless it has succeeded, none of its descendants
+// exists afterwards; node().troubles names those that cannot be killed, for as long as this waits for them.
+asio::awaitable<model::Result<CommandResult>> run_on_data(Site& site, Command request, MayGoOn may_go_on);
+
 enum class Transfer { kRewind, kCopy };
 
-// As run_child(). node().troubles tells of it while it stands still.
+// As run_on_data(). node().troubles tells of it while it stands still.
 // pg_basebackup has to run with --verbose, which tells its phases.
 asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, Transfer what, const ports::Source& source,
                                                            Command request);

@@ -1,8 +1,12 @@
 #include <gtest/gtest.h>
 
+#include <sys/wait.h>
+
+#include <csignal>
 #include <stdexcept>
 
 #include "system/command.hpp"
+#include "system/proc.hpp"
 
 namespace matriarch::system {
 namespace {
@@ -40,6 +44,61 @@ TEST(Command, IsKilledAtItsLimitWithAllBelowItHoweverMuchItWrites) {
   const auto result = run_shell("setsid sleep 60 & echo $! >&2; yes", {}, milliseconds(500));
   EXPECT_TRUE(result.timed_out);
   EXPECT_FALSE(is_alive(result.errors));
+}
+
+// Without waiting: it must have ended by the time that run() returns.
+bool is_there(const std::string& pid) {
+  return process_stat(std::stoi(pid)).has_value();
+}
+
+// An orphan in a session of its own, without our environment, that ignores SIGTERM.
+constexpr std::string_view kStartsDaemon = R"(( trap '' TERM; env -i setsid sleep 60 & echo $! >&2 ); )";
+
+TEST(Command, ItsOrphansHaveEndedWhenItWasCancelled) {
+  for (const milliseconds grace : {milliseconds(0), milliseconds(100)}) {
+    std::string pid;
+    const Command command{.argv = {"sh", "-c", std::string(kStartsDaemon) + "sleep 60"},
+                          .on_error_line = [&](auto line) { pid = pid.empty() ? line : pid; },
+                          .grace = grace};
+    const auto cancel = [&] {
+      if (!pid.empty()) throw std::runtime_error("enough");
+    };
+    EXPECT_THROW((void)run(command, kNoLimit, cancel), std::runtime_error);
+    EXPECT_FALSE(is_there(pid));
+  }
+}
+
+TEST(Command, LeftoversOfAFailureAreKilledIfThatIsAskedFor) {
+  const auto failed = run_shell(std::string(kStartsDaemon) + "exit 3", {.kills_leftovers = true});
+  EXPECT_EQ(failed.status, (ExitStatus{.value = 3}));
+  EXPECT_FALSE(is_there(failed.errors));
+  for (const auto& result : {run_shell(std::string(kStartsDaemon) + "exit 3"),
+                             run_shell(std::string(kStartsDaemon) + "exit 0", {.kills_leftovers = true})}) {
+    EXPECT_TRUE(is_there(result.errors));
+    ::kill(std::stoi(result.errors), SIGKILL);
+  }
+}
+
+TEST(Command, LeftoversAreKilledWhenItsOwnerIsKilled) {
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::pipe(ends.data()), 0);
+  const Fd reading(ends[0]), writing(ends[1]);
+  const pid_t owner = ::fork();
+  if (owner == 0) {
+    const auto die = [&](std::string_view pid) {
+      if (::write(writing.get(), pid.data(), pid.size()) > 0) ::kill(::getpid(), SIGKILL);
+    };
+    run_shell(std::string(kStartsDaemon) + "sleep 60", {.on_error_line = die, .kills_leftovers = true});
+    ::_exit(1);
+  }
+  ::waitpid(owner, nullptr, 0);
+  std::array<char, 16> pid{};
+  ASSERT_GT(::read(reading.get(), pid.data(), pid.size() - 1), 0);
+  EXPECT_FALSE(is_alive(pid.data()));
+}
+
+TEST(Command, TellsTheSignalThatEndedIt) {
+  EXPECT_EQ(run_shell("kill -SEGV $$").status, (ExitStatus{.by_signal = true, .value = SIGSEGV}));
 }
 
 TEST(Command, NobodyWaitsForWhatItLeavesRunning) {

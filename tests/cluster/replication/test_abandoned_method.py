@@ -1,0 +1,45 @@
+"""Nothing that a replica method has started writes into the data directory after the method was given up."""
+import signal
+
+import pytest
+from herd import system
+from herd.cluster import Herd
+
+# Its child has a session of its own, no parent and no environment, and ignores SIGTERM.
+METHOD = """#!/bin/sh
+[ -e {pid} ] && exit 1
+( trap '' TERM; env -i setsid sleep 600 & echo $! > {pid}.new; mv {pid}.new {pid} )
+{rest}
+"""
+
+
+@pytest.mark.parametrize("end", ["cancelled", "failed", "agent killed", "agent and guardian killed"])
+def test_its_descendants_have_ended_before_the_next_copy(build, end):
+    with Herd(build, dynamic={"synchronous_mode": False}, bare=True) as herd:
+        *others, last = herd.nodes
+        method, pid = last.directory / "restore", last.directory / "pid"
+        method.write_text(METHOD.format(pid=pid, rest="exit 1" if end == "failed" else "sleep 600"))
+        method.chmod(0o755)
+        last.extra = {"postgresql": {"create_replica_methods": ["nightly", "basebackup"], "nightly": {"command": str(method), "no_params": True}}}
+        for node in others:
+            node.start()
+        herd.wait_healthy(90)
+        last.start()
+        system.wait_until(pid.exists, 60, "the method runs")
+        writer = int(pid.read_text())
+        try:
+            if end == "cancelled":
+                system.wait_until(lambda: last.name in herd.do("list"), 30, "it is a member")
+                herd.do("reinit", herd.scope, last.name, "--force", "--from-leader")
+            elif end == "agent killed":
+                system.send(last.agent(), signal.SIGKILL)
+            elif end == "agent and guardian killed":
+                system.send([last.guardian(), *last.agent()], signal.SIGKILL)
+                last.process.wait(10)
+                last.start()
+            system.wait_until((last.data / "PG_VERSION").exists, 90, lambda: f"it is copied{herd.diagnosis}")
+            assert not system.is_alive(writer)
+        finally:
+            if "sleep" in system.command_line(writer):
+                system.send([writer], signal.SIGKILL)
+        herd.wait_healthy(90)
