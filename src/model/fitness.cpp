@@ -13,6 +13,7 @@ Fitness fitness_of(TroubleKind kind) {
     case kEnded:
     case kManualWork:
     case kNotLetIn:
+    case kNoDatabase:
     case kNoFreeConnection:
     case kStopWaits:
     case kRewindStalls:
@@ -30,6 +31,7 @@ Fitness fitness_of(TroubleKind kind) {
     case kFilesUnusable:
     case kTablespaceMissing:
     case kSharedMemoryFull:
+    case kConfigDiskFull:
     case kReadOnly:  // perhaps on purpose
       return Fitness::kImpaired;
     case kDiskFull:
@@ -68,7 +70,8 @@ Troubles bearable_of(const Troubles& troubles) {
 }
 
 Troubles all_bearable() {
-  return {{kTablespaceFull, {}}, {kSharedMemoryFull, {}}, {kDatabaseClosed, {}}, {kReadOnly, {}}};
+  return {
+      {kTablespaceFull, {}}, {kSharedMemoryFull, {}}, {kConfigDiskFull, {}}, {kDatabaseClosed, {}}, {kReadOnly, {}}};
 }
 
 }  // namespace matriarch::model

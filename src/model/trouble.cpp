@@ -12,6 +12,7 @@ Topic topic_of(TroubleKind kind) {
     case kEnded:
     case kManualWork:
     case kNotLetIn:
+    case kNoDatabase:
     case kNoFreeConnection:
     case kStopWaits:
     case kRewindStalls:
@@ -34,6 +35,7 @@ Topic topic_of(TroubleKind kind) {
     case kTablespaceMissing:
     case kSharedMemoryFull:
     case kSharedMemoryLost:
+    case kConfigDiskFull:
       return Topic::kDisks;
     case kSettingRefused:
       return Topic::kNextStart;

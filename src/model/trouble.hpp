@@ -14,7 +14,8 @@ enum class TroubleKind {
   // Why the server does not run, or receives no WAL.
   kEnded,
   kManualWork,
-  kNotLetIn,  // the agent
+  kNotLetIn,    // the agent
+  kNoDatabase,  // the one that the agent connects to
   kNoFreeConnection,
   kStopWaits,
   kRewindStalls,
@@ -37,6 +38,7 @@ enum class TroubleKind {
   kTablespaceMissing,
   kSharedMemoryFull,
   kSharedMemoryLost,
+  kConfigDiskFull,  // but the configuration files can still be replaced
   // Each is a topic of its own.
   kSettingRefused,
   kHealthCommand,
@@ -49,7 +51,8 @@ BOOST_DESCRIBE_ENUM(TroubleKind, kUnknown, kEnded, kManualWork, kNotLetIn, kNoFr
                     kRewindFailed, kCopyStalls, kCopyFailed, kForked, kUpstreamSilent, kUpstreamRejects,
                     kReceivesNothing, kDiskUnknown, kDiskFull, kNoInodes, kDiskFails, kDiskHangs, kDiskStalled,
                     kFilesUnusable, kTablespaceFull, kTablespaceMissing, kSharedMemoryFull, kSharedMemoryLost,
-                    kSettingRefused, kHealthCommand, kReplayStands, kDatabaseClosed, kCannotFork, kReadOnly)
+                    kSettingRefused, kHealthCommand, kReplayStands, kDatabaseClosed, kCannotFork, kReadOnly,
+                    kNoDatabase, kConfigDiskFull)
 
 // Each has one watcher, which replaces what it has found before. So no trouble hides another.
 enum class Topic { kServer, kDisks, kNextStart, kHealthCommand, kReplay, kDatabases, kProcesses, kDefaults };

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +10,7 @@
 #include <filesystem>
 #include <memory>
 
+#include "system/disk_space.hpp"
 #include "system/fd.hpp"
 
 namespace matriarch::system {
@@ -115,9 +115,7 @@ SystemResult<void> remove_tree(const std::string& path) {
 }
 
 SystemResult<std::uint64_t> free_space(const std::string& path) {
-  struct statvfs info {};
-  if (::statvfs(path.c_str(), &info) != 0) return failed("read the free space of", path);
-  return static_cast<std::uint64_t>(info.f_bavail) * info.f_frsize;
+  return disk_space(path).transform([](const DiskSpace& space) { return space.bytes.available; });
 }
 
 SystemResult<void> make_private_directory(const std::string& path) {

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "postgres/files/file_system.hpp"
+#include "postgres/files/spare_files.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::postgres {
@@ -126,6 +127,12 @@ model::Result<WrittenConfig, std::string> write_config(const ConfigFiles& files)
     auto written = write_if_changed(file.path, file.content, file.mode);
     // A primary without inodes has to name a new synchronous standby before it can hand over.
     if (!written) with_spare_inodes(paths.data_directory, [&] { written = write_if_changed(file.path, file.content, file.mode); });
+    // The disk of the data has the ballast instead.
+    const std::string target = resolved(file.path);
+    if (are_on_two_devices(target, paths.data_directory)) {
+      if (!written && replace_by_spare(target, file.content, file.mode)) written = true;
+      else if (written) (void)allocate_spare(target, file.mode);  // a full disk without a spare makes the member unfit
+    }
     if (!written) return std::unexpected(written.error());
     result.changed = result.changed || *written;
   }

@@ -3,16 +3,18 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <filesystem>
 #include <fstream>
 #include <system_error>
 #include <utility>
 
+#include "postgres/files/spare_files.hpp"
+#include "system/disk_space.hpp"
 #include "system/fd.hpp"
 
 namespace matriarch::postgres {
@@ -21,11 +23,7 @@ namespace {
 using model::TroubleKind;
 
 // A checkpoint, a reload and a promotion each make a few files.
-constexpr fsfilcnt_t kLeastFreeInodes = 32;
-
-int percent_taken(std::uint64_t taken, std::uint64_t free) {
-  return static_cast<int>(taken * 100 / std::max<std::uint64_t>(taken + free, 1));
-}
+constexpr std::uint64_t kLeastFreeInodes = 32;
 
 TroubleKind kind_if_full(Holds holds, TroubleKind of_data) {
   if (holds == Holds::kTablespace) return TroubleKind::kTablespaceFull;
@@ -33,23 +31,29 @@ TroubleKind kind_if_full(Holds holds, TroubleKind of_data) {
 }
 
 FileSystemLook measure_room(const std::string& directory, Holds holds) {
-  struct statvfs room{};
-  if (::statvfs(directory.c_str(), &room) != 0 || room.f_blocks == 0) return {};
-  FileSystemLook look{.used = percent_taken(room.f_blocks - room.f_bfree, room.f_bavail)};
-  const auto free = static_cast<std::uint64_t>(room.f_bavail) * room.f_frsize;
-  look.disks = {{directory, static_cast<std::uint64_t>(room.f_blocks) * room.f_frsize, free}};
+  const auto space = system::disk_space(directory);
+  if (!space || space->bytes.size == 0) return {};
+  const auto& [bytes, inodes] = *space;
+  FileSystemLook look{.used = bytes.percent(), .disks = {{directory, bytes.size, bytes.available}}};
   const bool may_be_small = holds == Holds::kTablespace || holds == Holds::kSharedMemory;
-  if (free < kLeastFreeBytes && (!may_be_small || room.f_bavail < room.f_blocks / 20)) {
-    look.troubles.push_back(
-        {kind_if_full(holds, TroubleKind::kDiskFull), fmt::format("only {} MB are free in {}", free >> 20, directory)});
+  if (bytes.available < kLeastFreeBytes && (!may_be_small || bytes.available < bytes.size / 20)) {
+    look.troubles.push_back({kind_if_full(holds, TroubleKind::kDiskFull),
+                             fmt::format("only {} MB are free in {}", bytes.available >> 20, directory)});
   }
-  if (room.f_files == 0) return look;  // it makes inodes as they are needed
-  look.used = std::max(look.used, percent_taken(room.f_files - room.f_ffree, room.f_favail));
-  if (room.f_favail < kLeastFreeInodes) {
+  if (!inodes) return look;
+  look.used = std::max(look.used, inodes->percent());
+  if (inodes->available < kLeastFreeInodes) {
     look.troubles.push_back({kind_if_full(holds, TroubleKind::kNoInodes),
-                             fmt::format("only {} inodes are free in {}", room.f_favail, directory)});
+                             fmt::format("only {} inodes are free in {}", inodes->available, directory)});
   }
   return look;
+}
+
+// The errno with which a new file of one block fails, or 0. Only a new block is counted against a group's quota.
+int error_of_new_file(const std::string& directory) {
+  const system::Fd fd(::open(directory.c_str(), O_WRONLY | O_TMPFILE | O_CLOEXEC, 0600));
+  const std::array<char, 4096> block{};
+  return fd && ::write(fd.get(), block.data(), block.size()) >= 0 ? 0 : errno;
 }
 
 std::string probe_in(const std::string& directory, Holds holds) {
@@ -66,12 +70,12 @@ system::Fd open_probe(const std::string& directory, Holds holds) {
 model::Troubles write_a_block(const std::string& directory, Holds holds) {
   const system::Fd fd = open_probe(directory, holds);
   const std::array<char, 512> block{};
-  if (fd && ::pwrite(fd.get(), block.data(), block.size(), 0) == std::ssize(block) && ::fdatasync(fd.get()) == 0)
-    return {};
-  const int why = errno;
+  const bool is_written =
+      fd && ::pwrite(fd.get(), block.data(), block.size(), 0) == std::ssize(block) && ::fdatasync(fd.get()) == 0;
+  const int why = is_written ? error_of_new_file(directory) : errno;
+  if (is_written && why != EDQUOT) return {};
   const std::string says = fmt::format("{} cannot be written: {}", directory, std::generic_category().message(why));
   if (why == EIO || why == EROFS) return {{TroubleKind::kDiskFails, says}};
-  // The room that a quota leaves is not in statvfs().
   if (why == EDQUOT) return {{kind_if_full(holds, TroubleKind::kDiskFull), says}};
   // Not every file system has files without a name, and a tablespace may be dropped just now.
   if (why == ENOSPC || holds == Holds::kTablespace) return {};
@@ -112,6 +116,23 @@ FileSystemLook look_at_file_system(const std::string& directory, Holds holds) {
   FileSystemLook look = measure_room(directory, holds);
   if (holds != Holds::kSharedMemory) look.add({write_a_block(directory, holds)});
   return look;
+}
+
+model::Troubles look_at_config_file(const std::string& file) {
+  std::error_code is_missing;
+  const std::filesystem::path target = std::filesystem::canonical(file, is_missing);
+  if (is_missing) return {};
+  const std::string directory = target.parent_path();
+  int why = error_of_new_file(directory);
+  if (why == EOPNOTSUPP) {
+    const auto space = system::disk_space(directory);
+    why = space && space->bytes.size > 0 && space->bytes.available == 0 ? ENOSPC : 0;
+  }
+  const std::string says = fmt::format("{} cannot be written, where {} is: {}", directory, target.filename().string(),
+                                       std::generic_category().message(why));
+  if (why == EIO || why == EROFS) return {{TroubleKind::kDiskFails, says}};
+  if (why != ENOSPC && why != EDQUOT) return {};
+  return {{has_spare(target) ? TroubleKind::kConfigDiskFull : TroubleKind::kDiskFull, says}};
 }
 
 bool are_on_two_devices(const std::string& one, const std::string& other) {

@@ -26,6 +26,10 @@ struct FileSystemLook {
 enum class Holds { kData, kWal, kTablespace, kSharedMemory };
 FileSystemLook look_at_file_system(const std::string& directory, Holds holds);
 
+// Whether a file that the agent must replace in a failover can be replaced. On a full disk its spare (spare_files.hpp)
+// leaves the member impaired, and without one it is unfit.
+model::Troubles look_at_config_file(const std::string& file);
+
 // Runs `write`, which replaces a file, with the inodes that the looks at data and WAL hold in reserve.
 void with_spare_inodes(const std::string& data_directory, const std::function<void()>& write);
 

@@ -8,6 +8,7 @@
 #include "postgres/files/server_files.hpp"
 #include "postgres/files/site_files.hpp"
 #include "postgres/formats/text.hpp"
+#include "system/disk_space.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::postgres {
@@ -208,10 +209,10 @@ void remove_unfinished_copy(const fs::path& data) {
   remove_ours(data / kUnfinished);
 }
 
-void add_bytes(const fs::path& top, std::map<dev_t, std::pair<fs::path, std::uintmax_t>>& by_disk) {
+void add_bytes(const fs::path& top, std::map<std::string, std::pair<fs::path, std::uintmax_t>>& by_disk) {
   struct stat status{};
   if (::stat(top.c_str(), &status) != 0) return;
-  std::uintmax_t& bytes = by_disk.try_emplace(status.st_dev, top, 0).first->second.second;
+  std::uintmax_t& bytes = by_disk.try_emplace(system::storage_pool_of(top), top, 0).first->second.second;
   std::error_code unreadable;
   for (fs::recursive_directory_iterator one(top, unreadable); one != end(one); one.increment(unreadable)) {
     if (::lstat(one->path().c_str(), &status) == 0) bytes += static_cast<std::uintmax_t>(status.st_size);
@@ -262,7 +263,7 @@ model::Result<CopyPlan, std::string> prepare_copy(const std::string& data_direct
 }
 
 bool has_room_for_second_copy(const std::string& data_directory) {
-  std::map<dev_t, std::pair<fs::path, std::uintmax_t>> by_disk;
+  std::map<std::string, std::pair<fs::path, std::uintmax_t>> by_disk;
   add_bytes(fs::path(data_directory) / "base", by_disk);
   // What cannot be read is not counted: the copy finds out by itself.
   (void)attempt([&] {

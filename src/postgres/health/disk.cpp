@@ -115,10 +115,14 @@ struct UnderWay {
 asio::awaitable<void> look(std::shared_ptr<Site> site, std::shared_ptr<UnderWay> under_way,
                            std::shared_ptr<Watches> watches) {
   auto work = [data = site->data_directory(), settings = site->settings, node = site->board.node(),
-               postmaster = site->postmaster.process, wal_writes = under_way->wal_writes, watches] {
+               conf = site->paths().conf(), postmaster = site->postmaster.process, wal_writes = under_way->wal_writes,
+               watches] {
     Look found = look_at(data, settings->dynamic.ballast, *wal_writes);
     if (found.lacks_files()) return found;
     found.add(watches->tablespaces.look(data, !node->is_primary, settings->dynamic.storage_stall_after));
+    for (const std::string& file : {conf, settings->postgresql.pgpass}) {
+      if (are_on_two_devices(file, data)) found.add({look_at_config_file(file)});
+    }
     if (postmaster && node->state == model::PostgresState::kRunning)
       found.add(watches->shared_memory.look(postmaster->pid, node->server_version >= 150000));
     return found;

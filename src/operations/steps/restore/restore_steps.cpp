@@ -6,6 +6,7 @@
 #include "operations/steps/steps.hpp"
 #include "postgres/files/data_directory.hpp"
 #include "postgres/formats/conninfo.hpp"
+#include "system/disk_space.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
@@ -52,7 +53,8 @@ KeptData check_restore(const Node& node, const Aim& aim) {
     if (!fs::exists(place)) continue;
     const std::uint64_t bytes = bytes_in(place);
     require_room(place, bytes);
-    if (link != "pg_wal" && fs::space(place).capacity != fs::space(node.data()).capacity) left -= std::min(left, bytes);
+    if (link != "pg_wal" && system::storage_pool_of(place) != system::storage_pool_of(node.data()))
+      left -= std::min(left, bytes);
   }
   require_room(on_its_disk, left);
   Words kept;

@@ -2,7 +2,7 @@
 
 #include "operations/steps/places.hpp"
 #include "operations/steps/table/naming.hpp"
-#include "postgres/files/file_system.hpp"
+#include "system/disk_space.hpp"
 
 namespace matriarch::operations::one_table {
 namespace {
@@ -38,8 +38,8 @@ fs::path directory_of_tablespace(const Node& node, std::uint32_t tablespace) {
 FullDisks look_for_room(const Node& node, const RoomForTable& table) {
   std::vector<std::pair<fs::path, std::uint64_t>> disks;
   const auto add = [&](const fs::path& place, std::uint64_t bytes) {
-    const auto same =
-        std::ranges::find_if(disks, [&](const auto& one) { return !postgres::are_on_two_devices(one.first, place); });
+    const auto same = std::ranges::find_if(
+        disks, [&](const auto& one) { return system::storage_pool_of(one.first) == system::storage_pool_of(place); });
     (same == disks.end() ? disks.emplace_back(place, 0) : *same).second += bytes;
   };
   for (const BytesInTablespace& share : table.size) {

@@ -193,7 +193,7 @@ void check_room(const Upgrade& upgrade) {
                 "SELECT sum(pg_relation_size(oid)) FROM pg_class WHERE oid < 16384 AND relname !~ '^pg_largeobject'"));
   require_room(node.data(), 3 * catalogs);  // themselves, their WAL, and what is sent
   if (const std::uint64_t wal = catalogs + 3 * upgrade.wal_segment_size();
-      fs::space(node.data() / "pg_wal").available < wal)
+      must(system::free_space(node.data() / "pg_wal")) < wal)
     throw Failure(
         fmt::format("{} needs {} MB for the new WAL: make room", (node.data() / "pg_wal").string(), wal >> 20U));
 }
