@@ -31,7 +31,7 @@ bool is_patroni_name(std::string_view program) { return program == "patronictl" 
 
 bool is_set(const std::map<std::string, std::string>& environment, const char* name) {
   const auto found = environment.find(name);
-  return found != environment.end() && model::parse_boolean(found->second).value_or(false);
+  return found != environment.end() && model::parse_server_boolean(found->second).value_or(false);
 }
 
 boost::json::array array_in(const CallResult& answer) {

@@ -92,7 +92,7 @@ MemberView describe(const Cluster& cluster, const ClusterModes& modes, const Mem
 
 std::optional<bool> to_boolean(const boost::json::value& value) {
   if (value.is_bool()) return value.get_bool();
-  if (value.is_string() || value.is_int64() || value.is_uint64()) return parse_boolean(comparison_text(value));
+  if (value.is_string() || value.is_int64() || value.is_uint64()) return parse_server_boolean(comparison_text(value));
   return std::nullopt;
 }
 

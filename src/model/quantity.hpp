@@ -15,7 +15,7 @@ std::optional<std::int64_t> parse_integer(std::string_view text, std::string_vie
 // The same, not rounded to a whole number.
 std::optional<double> parse_real(std::string_view text, std::string_view base_unit = {});
 
-// "on", "true", "yes", "1" and "off", "false", "no", "0", in any case; else nothing.
+// "on", "true", "yes", "1" and "off", "false", "no", "0", in any case; else nothing. Only these count for PostgreSQL's enums.
 std::optional<bool> parse_boolean(std::string_view text);
 
 // As PostgreSQL reads a boolean setting: also the unambiguous beginnings of these words. Blanks around it are left out.

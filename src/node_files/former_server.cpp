@@ -89,7 +89,7 @@ std::optional<std::string> refusal(const FormerServer& server) {
         *open);
   const auto with_tls = std::ranges::find_if(
       server.hba, [](const std::string& line) { return line.starts_with("hostssl") && trusts_the_network(line); });
-  if (with_tls != server.hba.end() && !model::parse_boolean(parameter(server, "ssl")).value_or(false))
+  if (with_tls != server.hba.end() && !model::parse_server_boolean(parameter(server, "ssl")).value_or(false))
     return fmt::format(
         "pg_hba.conf lets everybody in without a password ({}). Until now the server had no TLS, but a cluster has: "
         "change that entry first",

@@ -111,7 +111,7 @@ std::map<std::string, std::string> restart_needs(const boost::json::object& befo
   }
   const auto is_on = [](const boost::json::object& document, const char* key) {
     const auto* value = model::object_at(document, "matriarch").if_contains(key);
-    return value != nullptr && model::parse_boolean(model::comparison_text(*value)).value_or(false);
+    return value != nullptr && model::parse_server_boolean(model::comparison_text(*value)).value_or(false);
   };
   for (const char* key : {"protect_commits", "derive_parameters"}) {
     if (is_on(before, key) != is_on(after, key)) needs[std::string("matriarch.") + key] = "";

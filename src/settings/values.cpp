@@ -29,7 +29,7 @@ bool is_truthy(const json::value& value) {
 
 std::optional<bool> parse_bool(const json::value& value) {
   if (value.is_structured()) return std::nullopt;
-  return model::parse_boolean(model::comparison_text(value));
+  return model::parse_server_boolean(model::comparison_text(value));
 }
 
 std::optional<std::int64_t> parse_int(const json::value& value, std::string_view base_unit) {

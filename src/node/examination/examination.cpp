@@ -102,7 +102,7 @@ HostTroubles try_ports(const model::Settings& settings, const model::Cluster& cl
 
 std::vector<checks::CertificateFile> read_certificates(const model::Settings& settings, ServerParameters server) {
   std::map<std::string, std::optional<net::Validity>> by_file;
-  if (model::parse_boolean(server["ssl"]).value_or(false)) {
+  if (model::parse_server_boolean(server["ssl"]).value_or(false)) {
     server.try_emplace("ssl_cert_file", "server.crt");
     const std::string file = fs::path(settings.postgresql.data_dir) / server["ssl_cert_file"];
     by_file[file] = net::validity_of(file);
@@ -127,7 +127,8 @@ std::vector<checks::CertificateFile> read_certificates(const model::Settings& se
 std::vector<checks::WalKeeping> archiving_of(ServerParameters server) {
   const std::set<std::string> placeholders{"",          "(disabled)",    ":",    "true",
                                            "/bin/true", "/usr/bin/true", "cd .", "exit 0"};
-  const bool is_on = server["archive_mode"] == "always" || model::parse_boolean(server["archive_mode"]).value_or(false);
+  const bool is_on =
+      server["archive_mode"] == "always" || model::parse_server_boolean(server["archive_mode"]).value_or(false);
   const bool has_archiver =
       !placeholders.contains(boost::trim_copy(server["archive_command"])) || !server["archive_library"].empty();
   return {{.archives = is_on && has_archiver, .streams = server.contains("wal_receiver")}};

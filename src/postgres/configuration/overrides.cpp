@@ -121,7 +121,7 @@ std::set<std::string> owned_settings_in(std::string_view auto_conf, const model:
     if (name == "restart_after_crash") return dynamic.strict();
     // Whoever switches it on has reasons that outlast ours, so only "off" is taken out.
     if (name == "hot_standby_feedback")
-      return needs_feedback && !model::parse_boolean(written_parameter(auto_conf, name)).value_or(false);
+      return needs_feedback && !model::parse_server_boolean(written_parameter(auto_conf, name)).value_or(false);
     // The command line wins, but the server would ask for a restart that changes nothing.
     if (const auto* shared = model::find_shared_parameter(name)) return shared->on_command_line;
     return model::is_recovery_guc(name);
