@@ -43,8 +43,12 @@ void LeadEvents::follow(const model::Observation& seen, const model::Decision& d
   for (const auto& action : decision.actions) {
     if (const auto* event = std::get_if<model::RecordEvent>(&action)) note(*event);
   }
-  if (serves && !std::exchange(leads_, true)) journal_.event("leading", {{"replaces", predecessor_}});
+  const auto* leading = std::get_if<model::Leading>(&decision.memory.role);
+  if (leading != nullptr && leading->takeover) because_ = leading->takeover->because;
+  if (serves && !std::exchange(leads_, true))
+    journal_.event("leading", {{"replaces", predecessor_}, {"because", because_}});
   if (leads_) predecessor_.clear();
+  if (leads_) because_.clear();
   for (const auto& action : decision.actions) {
     if (leads_ || awaits_promotion_) step_down(action, seen, decision);
     if (const auto* end = std::get_if<model::Exit>(&action))
@@ -52,6 +56,7 @@ void LeadEvents::follow(const model::Observation& seen, const model::Decision& d
   }
   if (!cluster || !cluster->leader || seen.has_lock()) return;
   predecessor_ = cluster->leader->name.text;
+  because_.clear();
   leads_ = false;
 }
 

@@ -23,6 +23,7 @@ class LeadEvents {
   bool leads_ = false;
   bool has_lock_ = false, awaits_promotion_ = false;
   std::string predecessor_;
+  std::string because_;  // model::Takeover::because. The leader of a standby cluster has no event `promoted` for it
   std::string trouble_;  // the first thing that went wrong since it last served
 };
 

@@ -1,4 +1,5 @@
 """Logins that change, logs of other formats, hosts that are gone, and what newer servers do to slots."""
+import json
 import socket
 import time
 
@@ -7,6 +8,7 @@ import pytest
 from herd import system
 from herd.by_hand import own_view, psql, reload_with, wait_for_complaint
 from herd.cluster import Herd
+from herd.etcd import EtcdHerd
 
 pytestmark = pytest.mark.long
 
@@ -107,3 +109,17 @@ def test_the_copy_of_a_quiet_slot_has_its_snapshot_and_does_not_expire(build):
             system.wait_until(lambda: psql(standby, f"SELECT pg_last_wal_replay_lsn() >= '{position}'"), 20, "it is replayed")
             psql(standby, "CHECKPOINT")
             assert has_feed(standby) and standby.postmaster() == postmaster
+
+
+def test_a_switchover_in_a_standby_cluster_is_recorded_as_one_whoever_requested_it(build):
+    with Herd(build, size=1, dynamic=PATIENT) as first:
+        first.start()
+        source = {"host": "127.0.0.1", "port": first.nodes[0].postgres_port}
+        with EtcdHerd(build, size=2, scope="second", dynamic=PATIENT | {"standby_cluster": source}) as second:
+            second.start()
+            old, [new] = second.leader(), second.replicas()
+            # Into the store, as Patroni does it: no member records the request.
+            request = json.dumps({"leader": old.name, "member": new.name})
+            second.etcd.put(second.path("failover"), request)
+            system.wait_until(lambda: f"in place of {old.name}" in second.ctl("events").stdout, 60, new.tail)
+            assert f"in place of {old.name}: switchover" in second.do("events")
