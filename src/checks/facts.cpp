@@ -97,7 +97,7 @@ bool Answered::has_no_free_connection() const {
 }
 
 bool Answered::keeps_agent_out() const {
-  return has(model::TroubleKind::kNotLetIn) && !has_no_free_connection();
+  return (has(model::TroubleKind::kNotLetIn) || has(model::TroubleKind::kNoDatabase)) && !has_no_free_connection();
 }
 
 const json::object& Facts::configuration() const {

@@ -114,9 +114,9 @@ class Loop {
   std::thread thread_;
 };
 
-std::optional<std::string> refuse_config(const boost::json::object& before, const boost::json::object& after, settings::TimingLimits limits, bool lock_commands) {
+std::optional<std::string> refuse_config(const boost::json::object& before, const boost::json::object& after, settings::TimingLimits limits, const model::Settings& node) {
   std::vector<std::string> reasons;
-  for (const auto& complaint : settings::refuse_change(before, after, limits, lock_commands)) reasons.push_back(settings::to_sentence(complaint));
+  for (const auto& complaint : settings::refuse_change(before, after, limits, node)) reasons.push_back(settings::to_sentence(complaint));
   if (reasons.empty()) return std::nullopt;
   return fmt::format("{}", fmt::join(reasons, "; "));
 }
@@ -214,7 +214,7 @@ class AgentProgram {
                       .write_refusal = [this] { return asio::co_spawn(main_, write_check_->refusal(), asio::use_awaitable); },
                       .store_ended = [this] { return runtime::reason_of_end(run_directory_, "store"); },
                       .refuse_config = [this](const auto& settings, const auto& before, const auto& after) {
-                        return refuse_config(before, after, settings::limits_of(settings.store_kind(), neighbours_on(board_)), settings.lock_commands);
+                        return refuse_config(before, after, settings::limits_of(settings.store_kind(), neighbours_on(board_)), settings);
                       },
                       .history = history_.for_api(),
                       .process = process_,

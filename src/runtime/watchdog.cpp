@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "model/watchdog_timeout.hpp"
 #include "system/clock.hpp"
 #include "system/file.hpp"
 
@@ -43,8 +44,7 @@ void Watchdog::apply_settings(const model::WatchdogSettings& settings, const mod
 }
 
 seconds Watchdog::configured_timeout() const {
-  if (settings_.safety_margin.count() < 0) return duration_cast<seconds>(timing_.ttl / 2);
-  return duration_cast<seconds>(timing_.ttl - settings_.safety_margin);
+  return model::watchdog_timeout(timing_.ttl, settings_.safety_margin);
 }
 
 // The same share of the lease that is granted. Pings come with the renewals, four to a lease, and only while more than the timeout is left.

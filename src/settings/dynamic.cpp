@@ -10,6 +10,7 @@
 #include "model/json_text.hpp"
 #include "model/slots.hpp"
 #include "model/timestamp.hpp"
+#include "model/watchdog_timeout.hpp"
 #include "settings/locked_commands.hpp"
 #include "settings/postgresql_section.hpp"
 #include "settings/reader.hpp"
@@ -338,6 +339,18 @@ Complaints refuse_change(const json::object& before, const json::object& after, 
     refused.push_back(std::move(complaint));
   }
   return refused;
+}
+
+Complaints refuse_change(const json::object& before, const json::object& after, TimingLimits limits, const model::Settings& node) {
+  Complaints refused = refuse_change(before, after, limits, node.lock_commands);
+  if (!refused.empty() || node.watchdog.mode != model::WatchdogMode::kRequired) return refused;
+  const auto is_too_slow = [&](const json::object& document) {
+    const auto accepted = accept_dynamic(document, limits);
+    return accepted && accepted->settings.timing.loop_wait > model::watchdog_timeout(accepted->settings.timing.ttl, node.watchdog.safety_margin);
+  };
+  if (!is_too_slow(after) || is_too_slow(before)) return {};
+  return {{.path = "loop_wait", .wrong = "would exceed the timeout of the required watchdog, so that no member could be promoted",
+           .right = "lower loop_wait or raise ttl"}};
 }
 
 }  // namespace matriarch::settings

@@ -35,5 +35,7 @@ inline constexpr const char* kCannotBeStored = "The configuration is larger than
 // What must keep a change from being stored (a 400 of `PATCH /config` and `PUT /config`): the document would be
 // rejected, or the change brings a value that does not parse or a setting that no PostgreSQL takes. Old mistakes that the change leaves alone are no obstacle.
 Complaints refuse_change(const boost::json::object& before, const boost::json::object& after, TimingLimits limits, bool lock_commands = false);
+// The same, and what the node with these settings could not work with: times that make its required watchdog unusable.
+Complaints refuse_change(const boost::json::object& before, const boost::json::object& after, TimingLimits limits, const model::Settings& node);
 
 }  // namespace matriarch::settings

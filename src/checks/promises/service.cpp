@@ -56,6 +56,8 @@ std::string what_clients_meet(const Look& look) {
   if (leader == nullptr ? !facts.store_answered() : !leader->live.there) return not_known_from_here(facts);
   if (leader != nullptr && leader->live.has_no_free_connection())
     return fmt::format("only for the sessions that {} has", leader->name);
+  if (leader != nullptr && leader->live.keeps_agent_out())
+    return fmt::format("not known: PostgreSQL runs on {}, but rejects its agent", leader->name);
   if (leader == nullptr || leader->live.state != "running" || (leader->live.has_positions && leader->live.in_recovery))
     return "not possible";
   if (const auto seconds = seconds_commits_wait(facts))

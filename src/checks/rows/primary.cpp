@@ -140,7 +140,7 @@ Findings leader_not_running(const Look& look) {
     return {};
   Findings findings = outage(look, "holds the leader key, but " + state_of(*leader) + complaint_of(*leader));
   // Members share their settings: a failover would not help.
-  if (leader->live.keeps_agent_out()) findings.front().next = Steps{mend_the_setting()};
+  if (leader->live.keeps_agent_out()) findings.front().next = Steps{step_to_admit_agent(look, *leader)};
   return findings;
 }
 

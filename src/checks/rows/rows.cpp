@@ -43,6 +43,14 @@ Step mend_the_setting() {
                           "or the node's file and reload: mend the reason above before any restart");
 }
 
+Step step_to_admit_agent(const Look& look, const MemberFacts& member) {
+  if (!member.live.has(model::TroubleKind::kNoDatabase)) return mend_the_setting();
+  const MemberFacts* leader = look.facts.leader();
+  return Step{"connect to template1 on the primary, and run CREATE DATABASE postgres",
+              "or the name in postgresql.database; without it no member can take over"}
+      .on(leader != nullptr ? leader->name : "");
+}
+
 Step choose_one_half() {
   return {"choose the half whose data count, keep clients away from the other, and stop its services and servers",
           "/usr/share/doc/matriarch/stores.md, \"The majority is lost for good\", says how its nodes join again"};

@@ -31,6 +31,8 @@ std::vector<Check> host_rows();
 
 // For a server that a setting keeps from its work.
 Step mend_the_setting();
+// For a server that rejects its agent.
+Step step_to_admit_agent(const Look& look, const MemberFacts& member);
 // For a cluster that has split into two halves, each with a store of its own.
 Step choose_one_half();
 // For a standby that cannot follow without `reinit`. Nothing if it needs no new copy.

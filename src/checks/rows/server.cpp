@@ -50,7 +50,7 @@ std::optional<Steps> steps_to_start(const Look& look, const MemberFacts& member)
   if (!look.facts.cluster.leader && !primary_without_key(look.facts).empty()) return Steps{};
   if (would_start_outdated(look, member)) return Steps{};
   if (auto copy = steps_for_a_new_copy(member)) return copy;
-  if (live.keeps_agent_out()) return Steps{mend_the_setting()};
+  if (live.keeps_agent_out()) return Steps{step_to_admit_agent(look, member)};
   if (has_disk_trouble(member)) return Steps{};  // the steps of `disk_trouble` come first
   const Step mend{"mend the reason above", "{member} tries again by itself"};
   if (live.has(TroubleKind::kRewindFailed))
@@ -88,12 +88,17 @@ std::string waits_for_restart(const Look&, const MemberFacts& member) {
                      fmt::join(names, ", "));
 }
 // No restart is advised while a member might not start: what has failed there would fail on the next one too.
-std::optional<Steps> steps_to_restart(const Look& look, const MemberFacts&) {
+std::optional<Steps> steps_to_restart(const Look& look, const MemberFacts& waiting) {
   const auto might_not_start = [&](const MemberFacts& member) {
     return (member.live.there && member.live.state != "running") || has_disk_trouble(member) ||
            !why_would_not_start(member.name, member.live).empty();
   };
   if (std::ranges::any_of(look.facts.members, might_not_start)) return Steps{};
+  if (look.dynamic.standby_cluster && waiting.live.waits_for_lower_limit) {
+    return Steps{Step::incomplete("{matriarch} edit-config {cluster}",
+                                  "set the source's value: a standby cannot run with a lower limit than its primary"),
+                 Step::command("{matriarch} restart {cluster}", "instead, if the source has lowered it too")};
+  }
   if (look.facts.members.size() == 1 || look.dynamic.standby_cluster)
     return Steps{Step::command("{matriarch} restart {cluster}")};
   // In a rolling restart every member starts as a standby, and so keeps the primary's higher limit.
@@ -161,8 +166,19 @@ std::string agent_is_stuck(const Look& look, const MemberFacts& member) {
              : "";
 }
 
+const Step kGiveWatchdog =
+    Step{"give the service its watchdog device", "/usr/share/doc/matriarch/watchdog.md"}.on_member();
+
 std::string lacks_watchdog(const Look&, const MemberFacts& member) {
   return member.live.watchdog_failed ? "cannot lead: its watchdog is required and not usable" : "";
+}
+
+// With safety_margin -1 the watchdog's timeout is half of the ttl. The member's own margin is not known here.
+std::optional<Steps> steps_for_watchdog(const Look& look, const MemberFacts&) {
+  if (look.dynamic.timing.loop_wait <= look.dynamic.timing.ttl / 2) return std::nullopt;
+  return Steps{Step::incomplete("{matriarch} edit-config {cluster}",
+                                "lower loop_wait to half of ttl: it must not exceed the watchdog's timeout"),
+               kGiveWatchdog};
 }
 
 std::string owes_the_archive(const Look&, const MemberFacts& member) {
@@ -230,9 +246,8 @@ std::vector<Check> server_rows() {
        Step::command("systemctl status {unit}").on_member(), among_members(members_unreachable)},
       {"member_not_running", Verdict::kWarn, "each standby's server", "A standby's PostgreSQL does not serve.",
        Step::command("{matriarch} why {member}"), with_steps(of_each_member(standby_not_running), steps_to_start)},
-      {"watchdog_unusable", Verdict::kWarn, "a required watchdog", "A member cannot open its watchdog.",
-       Step{"give the service its watchdog device", "/usr/share/doc/matriarch/watchdog.md"}.on_member(),
-       of_each_member(lacks_watchdog)},
+      {"watchdog_unusable", Verdict::kWarn, "a required watchdog", "A member cannot open its watchdog.", kGiveWatchdog,
+       with_steps(of_each_member(lacks_watchdog), steps_for_watchdog)},
       {"disk_nearly_full", Verdict::kWarn, "room and inodes of data, WAL and tablespaces", "A disk is 90 % full.",
        kMakeRoom, of_each_agent(disk_nearly_full)},
       {"archive_trouble", Verdict::kWarn, "the WAL that is kept for the archive",

@@ -6,7 +6,8 @@
 
 namespace matriarch::postgres {
 
-inline constexpr std::string_view kNotAuthorized = "28000", kWrongPassword = "28P01", kTooManyConnections = "53300";
+inline constexpr std::string_view kNotAuthorized = "28000", kWrongPassword = "28P01", kTooManyConnections = "53300",
+                                  kNoSuchDatabase = "3D000";
 
 struct LoginError {
   std::string what;      // one line, as libpq words it by default

@@ -284,6 +284,21 @@ TEST(Judgement, AdvisesToRestartThePrimaryFirstForALoweredLimit) {
   EXPECT_THAT(steps_for("50"), testing::ElementsAre(HasSubstr("matriarch restart orders pg-a "), "matriarch restart orders --role replica --pending"));
 }
 
+TEST(Judgement, AdvisesTheSourcesLimitInAStandbyCluster) {
+  auto facts = healthy();
+  facts.cluster.config->document["standby_cluster"] = {{"host", "source"}};
+  member(facts, "pg-b").live.pending_restart = member(facts, "pg-b").live.waits_for_lower_limit = true;
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::Contains(HasSubstr("set the source's value")));
+}
+
+TEST(Judgement, AdvisesAShorterLoopWaitForAWatchdogThatCannotWaitForIt) {
+  auto facts = healthy();
+  member(facts, "pg-c").live.watchdog_failed = true;
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("its watchdog device")));
+  facts.cluster.config->document = object(R"({"ttl": 30, "loop_wait": 22, "retry_timeout": 4})");
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::Contains(HasSubstr("lower loop_wait")));
+}
+
 TEST(Judgement, ProposesNoMoreRestartsAfterAFailedOne) {
   for (const char* state : {"start failed", "starting", "stopped"}) {
     auto facts = healthy();

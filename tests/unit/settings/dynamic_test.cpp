@@ -206,6 +206,16 @@ TEST(Dynamic, AChangeMustNotMakeItTooLarge) {
   EXPECT_THAT(check(with_parameters(0), with_parameters(2, 600'000)), HasSubstr("larger than 1 MiB"));
 }
 
+TEST(Dynamic, AChangeMustNotMakeARequiredWatchdogUnusable) {
+  model::Settings node;
+  node.watchdog.safety_margin = model::Milliseconds(-1000);
+  const auto check = [&](const char* after) { return all_text(refuse_change({}, object_of(after), TimingLimits::kPatroni, node)); };
+  EXPECT_EQ(check("{ttl: 30, loop_wait: 20, retry_timeout: 5}"), "");
+  node.watchdog.mode = model::WatchdogMode::kRequired;
+  EXPECT_THAT(check("{ttl: 30, loop_wait: 20, retry_timeout: 5}"), HasSubstr("required watchdog"));
+  EXPECT_EQ(check("{ttl: 30, loop_wait: 15, retry_timeout: 5}"), "");
+}
+
 TEST(Dynamic, AChangeMustNotBringASlotThatCannotBeMade) {
   const auto check = [](const char* after) { return all_text(refuse_change({}, object_of(after), TimingLimits::kPatroni)); };
   EXPECT_THAT(check("{slots: {a: {type: logical}}}"), HasSubstr("with database and plugin"));
