@@ -286,6 +286,7 @@ void Agent::start_task(const model::StartTask& action) {
   if (request.kind == model::TaskKind::kRestart) {
     if (auto answer = desk_.take(model::OperatorWish::Kind::kRestart)) {
       tasks_.when_done([answer](const model::FinishedTask& finished) {
+        if (finished.result == model::TaskResult::kSucceeded && !finished.error.empty()) return answer({.status = 503, .text = "restart failed: " + finished.error});
         if (finished.result == model::TaskResult::kSucceeded) return answer({.status = 200, .text = "restarted successfully"});
         answer({.status = 503, .text = finished.result == model::TaskResult::kStillStarting ? "postgres is still starting" : "restart failed"});
       });

@@ -21,6 +21,8 @@ model::FinishedTask judged(model::TaskRequest request, const ports::PostgresResu
   if (outcome) return succeeded(std::move(request));
   model::FinishedTask finished = failed(std::move(request), outcome.error().what);
   if (outcome.error().still_starting) finished.result = model::TaskResult::kStillStarting;
+  // For the rules a server that runs is a success. The error is for whoever asked.
+  if (outcome.error().runs_after_kill) finished.result = model::TaskResult::kSucceeded;
   return finished;
 }
 

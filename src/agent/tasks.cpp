@@ -219,11 +219,13 @@ asio::awaitable<FinishedTask> Tasks::restart(TaskRequest request) {
 // Start as, or restart into, a standby. A server that is out of recovery is stopped first: it cannot become a standby
 // by a reload.
 asio::awaitable<FinishedTask> Tasks::follow(TaskRequest request) {
+  bool was_killed = false;
   if (world_.postgres.node()->is_running) {
     const bool archives_again = request.kind == TaskKind::kRestart || !world_.postgres.node()->is_primary;
     ports::StopRequest stop{.mode = ports::StopMode::kFast, .leaves_archiving = archives_again};
     auto stopped = co_await world_.postgres.stop(std::move(stop));
     if (!stopped) co_return failed(request, stopped.error().what);
+    was_killed = stopped->was_fenced && request.kind == TaskKind::kRestart;
   }
   world_.guardian.publish_writable(false);
   if (settings_->dynamic.synchronous()) {
@@ -233,7 +235,9 @@ asio::awaitable<FinishedTask> Tasks::follow(TaskRequest request) {
     if (!named) co_return failed(request, named.error().what);
   }
   enter(TaskPhase::kStarting);
-  co_return judged(request, co_await world_.postgres.start(request.role, request.upstream, request.timeout));
+  auto started = co_await world_.postgres.start(request.role, request.upstream, request.timeout);
+  if (started && was_killed) started = std::unexpected(ports::restarted_after_kill(true));
+  co_return judged(request, started);
 }
 
 // A number that no other promotion was given, or is given later: two servers that cannot hear each other would take the same one, and

@@ -5,6 +5,7 @@
 
 #include "checks/protection.hpp"
 #include "client/configuring/config_write.hpp"
+#include "client/member_steps.hpp"
 #include "client/turn.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
@@ -28,6 +29,7 @@ class Drain : HostTurn {
       if (const std::string why = checks::why_would_not_start(name_, own->live); !why.empty())
         throw Failure{why + ". Mend that first; `status` has the next step"};
     }
+    if (requests_.is_dry_run() && leads(facts)) tell_unlogged_tables(client_, facts.cluster);
     if (requests_.is_dry_run()) return say_what_would_be(facts);
     const boost::json::object had = own_note(facts.cluster);
     const bool is_operators = !had.empty() && !had.contains("booted_at");  // only they end it

@@ -2,6 +2,7 @@
 
 #include "client/client.hpp"
 #include "client/configuring/config_write.hpp"
+#include "client/member_steps.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::client {
@@ -30,6 +31,7 @@ std::string HostTurn::write_note(const Facts& judged, const boost::json::object&
 }
 
 std::string HostTurn::give_primary_away(const Facts& facts) {
+  tell_unlogged_tables(client_, facts.cluster);
   say("handing the primary over");
   const checks::MemberFacts& leader = *facts.leader();
   const std::string body = model::write_json(boost::json::object{{"leader", leader.name}});

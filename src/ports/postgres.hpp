@@ -21,7 +21,13 @@ struct PostgresError {
   bool impossible = false;      // trying again cannot help (rewind: the data directory is unusable; clone: bad option)
   bool still_starting = false;  // start, restart: the timeout passed, the postmaster lives on
   bool is_dying = false;        // fence: what is left waits in the kernel with SIGKILL pending, and answers nobody any more
+  bool runs_after_kill = false; // restart: the server runs again, but its shutdown was not clean
 };
+inline PostgresError restarted_after_kill(bool was_primary) {
+  return {.what = std::string("PostgreSQL is running again, but it had to be killed because sessions did not end (see `events`)") +
+                  (was_primary ? "; its unlogged tables are empty" : ""),
+          .runs_after_kill = true};
+}
 template <typename T>
 using PostgresResult = model::Result<T, PostgresError>;
 

@@ -97,7 +97,9 @@ asio::awaitable<Outcome> restart_server(Shared site, std::optional<model::Millis
   const auto upstream = site->configuration.upstream;
   const auto watched = watch_disk_without_server(site);
   site->set_state(model::PostgresState::kRestarting);
-  StopOptions stop{.request = {.mode = ports::StopMode::kFast, .checkpoint_first = true}, .is_restart = true};
+  StopOptions stop{.request = {.mode = ports::StopMode::kFast, .checkpoint_first = true}, .is_restart = true, .for_sessions = timeout};
+  bool was_killed = false;
+  stop.on_kill = [&was_killed] { was_killed = true; };
   const auto stopped = co_await stop_server(site, std::move(stop));
   if (!stopped) {
     site->set_state(model::PostgresState::kRestartFailed);
@@ -106,7 +108,8 @@ asio::awaitable<Outcome> restart_server(Shared site, std::optional<model::Millis
   StartRequest start{.role = role, .upstream = upstream, .timeout = timeout, .callback = "on_restart"};
   auto outcome = co_await start_server(site, std::move(start));
   if (!outcome && !site->board.now().is_starting()) site->set_state(model::PostgresState::kRestartFailed);
-  co_return outcome;
+  if (!outcome || !was_killed) co_return outcome;
+  co_return std::unexpected(ports::restarted_after_kill(role == model::PostgresRole::kPrimary));
 }
 
 asio::awaitable<Outcome> discard(Shared site, std::string why) {
@@ -174,6 +177,7 @@ asio::awaitable<void> reload_in_background(Shared site) {
 Instance::Instance(asio::any_io_executor executor, std::shared_ptr<const model::Settings> settings, ports::Journal& journal, PostmasterLauncher& launcher,
                    ServerLog log)
     : site_(std::make_shared<Site>(executor, std::move(settings), journal, launcher, std::move(log))) {
+  site_->configuration.tries_parameters = true;
   watch_for_dead_clients(site_);
 }
 

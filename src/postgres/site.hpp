@@ -15,6 +15,7 @@
 #include "model/settings.hpp"
 #include "ports/journal.hpp"
 #include "ports/postgres.hpp"
+#include "postgres/configuration/parameter_trial.hpp"
 #include "postgres/connection/connection.hpp"
 #include "postgres/connection/session.hpp"
 #include "postgres/connection/upstream_probe.hpp"
@@ -79,6 +80,10 @@ struct Configuration {
   std::optional<model::HostSize> host;              // as measured for this run of the server, by `sizing`
   std::uint64_t smallest_wal_disk = 0;              // as last derived from, by `sizing`
   std::string buffers_trouble;                      // why this run is without the derived shared_buffers
+  bool tries_parameters = false;                    // before it writes them; not where a step writes files for a server of its own
+  ParameterChanges untaken;                         // configured, but the file keeps its values because of `rejected`
+  RejectedParameters rejected;
+  std::string rejected_alteration;                  // TLS settings of ALTER SYSTEM with which it would not start, and why: by `inventory`
 
   void note_standby() {
     if (std::exchange(drops_sync_names, false)) sync_names = "";

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "client/facts.hpp"
+#include "client/member_steps.hpp"
 #include "host/files.hpp"
 #include "host/node_service.hpp"
 #include "host/systemd.hpp"
@@ -92,6 +93,7 @@ std::string route_by_virtual_ip(Client& client, const routers::RouteOptions& opt
   if (!options.removes && !client.settings().authority_keyfile.empty())
     changes.make("renew the certificate, with that address", [&] { renew_certificates(client, {}); });
   const bool leads = view->is_led_by(client.settings().name);
+  if (leads && view->members.size() > 1) client::tell_unlogged_tables(client, *view);
   changes.make(fmt::format("restart {}{}", host::service_of(cluster), leads ? ", which hands the primary over" : ""),
                [&] {
                  must(host::set_virtual_ip_drop_in(cluster, !options.removes));

@@ -5,6 +5,7 @@
 #include "client/client.hpp"
 #include "client/configuring/config_change.hpp"
 #include "client/configuring/hba_warning.hpp"
+#include "client/member_steps.hpp"
 #include "client/roles.hpp"
 #include "model/authorship.hpp"
 #include "model/json_text.hpp"
@@ -75,8 +76,8 @@ void record_as_author(Client& client, const model::Cluster& cluster, const json:
 std::string reasons_against(Client& client, const model::Cluster& cluster, const json::object& wanted) {
   if (!client.strict()) return {};
   std::vector<std::string> reasons;
-  for (const auto& complaint : settings::refuse_change(config_key_of(cluster).document, wanted,
-                                                       limits_in(client, cluster), client.settings().lock_commands))
+  for (const auto& complaint :
+       settings::refuse_change(config_key_of(cluster).document, wanted, limits_in(client, cluster), client.settings()))
     reasons.push_back(settings::to_sentence(complaint));
   return fmt::format("{}", fmt::join(reasons, "\n"));
 }
@@ -104,6 +105,7 @@ void review_change(Client& client, Requests& requests, const std::string& cluste
   if (const auto wrong = reasons_against(client, cluster, wanted); !wrong.empty())
     throw Failure{wrong + "\nNothing was changed"};
   if (!client.strict()) return;
+  require_startable(client, cluster, wanted);
   warn_of_doubts(client, cluster, wanted);
   if (auto locked_out = warn_of_lock_out(client, cluster, wanted); !locked_out.empty())
     requests.details["locks_out"] = std::move(locked_out);

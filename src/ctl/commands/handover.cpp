@@ -10,6 +10,7 @@
 #include "ctl/asking/interrupt.hpp"
 #include "ctl/asking/local_zone.hpp"
 #include "ctl/asking/schedule_time.hpp"
+#include "client/member_steps.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/showing/handover_warnings.hpp"
@@ -292,7 +293,7 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
   tally.details = details_of(*cluster, order, time);
   if (leader_has_logical_slots(context, *cluster)) tally.details["unkept_slots"] = warn_of_unkept_slots(context, client::gather(context, cluster_name, kProbe));
   if (order.is_switchover()) refuse_loss_of(tally.details.at("unkept_slots").as_array());
-  if (order.is_switchover()) tally.details["unlogged_tables"] = tell_unlogged_tables(context, *cluster);
+  tally.details["unlogged_tables"] = client::tell_unlogged_tables(context, *cluster);
   confirm_handover(context, *cluster, cluster_name, order, time);
   say_on_interrupt("The request was sent and goes on; watch it with `list` or `topology`.\n");
   const auto sent = send(tally, *cluster, order, body_of(order, time));

@@ -7,6 +7,7 @@
 #include "ctl/asking/durations.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/asking/local_zone.hpp"
+#include "client/member_steps.hpp"
 #include "client/operations/site_guard.hpp"
 #include "ctl/showing/member_listing.hpp"
 #include "ctl/tally.hpp"
@@ -77,6 +78,7 @@ int change_kind(Context& context, Tally& tally, const std::string& cluster_name,
   if (leader.role == change.target_role) throw Failure{"Cluster is already in the required state"};
   context.out() << "Current cluster topology\n" << list_members(*cluster, cluster_name, {});
   const json::object patch = make_patch(*cluster);
+  if (change.action == "demote") client::tell_unlogged_tables(context, *cluster);
   if (!change.force && !tally.is_dry_run() && !context.prompt().confirm(fmt::format("Are you sure you want to {} {} cluster?", change.action, cluster_name))) {
     throw Failure{"Aborted cluster " + noun};
   }

@@ -12,6 +12,7 @@
 #include "ctl/asking/interrupt.hpp"
 #include "ctl/asking/schedule_time.hpp"
 #include "client/facts.hpp"
+#include "client/member_steps.hpp"
 #include "ctl/asking/selection.hpp"
 #include "ctl/showing/member_listing.hpp"
 #include "ctl/tally.hpp"
@@ -74,14 +75,14 @@ void confirm_restart(Context& context, const std::vector<const Member*>& members
   if (!context.prompt().confirm(question)) throw Failure{"Aborted scheduled restart"};
 }
 
-// Its own bound plus the time a stop may take.
+// Its own bound for the start, the same for sessions that do not end, and the time that a stop may take.
 model::Milliseconds patience(const RestartOptions& options, const model::Cluster& cluster) {
   if (options.timeout) {
     const auto seconds = model::parse_integer(*options.timeout, "s");
-    if (seconds && *seconds > 0 && *seconds < 1'000'000) return std::chrono::seconds{*seconds} + 150s;
+    if (seconds && *seconds > 0 && *seconds < 1'000'000) return 2 * std::chrono::seconds{*seconds} + 150s;
   }
   const auto seconds = std::clamp<std::int64_t>(model::field_at<std::int64_t>(cluster.configuration(), "primary_start_timeout", 300), 0, 1'000'000);
-  return std::chrono::seconds{seconds} + 150s;
+  return 2 * std::chrono::seconds{seconds} + 150s;
 }
 
 // One that is down now, or was asked and says nothing, rather than one that did not want to or was never reached.
@@ -174,6 +175,16 @@ void require_that_all_would_start(Context& context, const std::string& cluster_n
   }
 }
 
+// In strict mode a primary whose synchronous standbys are not all connected starts as a standby (rules/sync/unconfirmed.hpp).
+bool may_restart_as_standby(Context& context, const model::Cluster& cluster, const std::vector<const Member*>& members) {
+  const Member* leader = cluster.leader_member();
+  if (!context.strict() || !std::ranges::contains(members, leader) || cluster.members.size() + cluster.sync.voters.size() < 2) return false;
+  if (!checks::dynamic_of({.cluster = cluster}).strict() || model::modes_of(cluster).paused) return false;
+  const auto live = checks::read_answer(object_in(context.call({.api_url = leader->api_url, .endpoint = "patroni", .timeout = kProbe})), {});
+  const auto is_connected = [&](const model::MemberName& voter) { return std::ranges::contains(live.receivers, voter.text, &checks::Receiver::application_name); };
+  return live.receivers.empty() || !std::ranges::all_of(cluster.sync.voters, is_connected);
+}
+
 int restart_members(Context& context, Tally& tally, const std::string& cluster_name, const Selection& selection, const RestartOptions& options) {
   const auto cluster = context.read(cluster_name);
   const auto selected = select_members(context, *cluster, cluster_name, selection);
@@ -185,6 +196,7 @@ int restart_members(Context& context, Tally& tally, const std::string& cluster_n
   if (time && members.size() > 1 && context.strict()) {
     fmt::print(context.streams().err, "Warning: {} restart at the same moment, even if one does not come back; rolling-restart takes them in turn\n", names_of(members));
   }
+  if (may_restart_as_standby(context, *cluster, members)) client::tell_unlogged_tables(context, *cluster);
   if (!tally.is_dry_run()) confirm_restart(context, members, options, time);
   json::object body;
   if (options.pending) body["restart_pending"] = true;

@@ -1,4 +1,5 @@
 // rolling-restart and upgrade-minor.
+#include "client/member_steps.hpp"
 #include "ctl/console.hpp"
 #include "ctl/showing/handover_warnings.hpp"
 #include "model/timestamp.hpp"
@@ -30,7 +31,7 @@ int run_rolling(Context& context, Words words, const std::string& summary, bool 
     console.require_free_lane();
     const Facts facts = client::gather(context, cluster, kProbe);
     refuse_loss_of(warn_of_unkept_slots(context, facts));
-    if (facts.members.size() > 1) tell_unlogged_tables(context, facts.cluster);
+    if (facts.members.size() > 1) client::tell_unlogged_tables(context, facts.cluster);
     const bool is_sure =
         force || tally.is_dry_run() ||
         context.prompt().confirm(fmt::format(

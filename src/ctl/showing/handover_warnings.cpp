@@ -5,13 +5,10 @@
 
 #include "checks/advice.hpp"
 #include "checks/consumers.hpp"
-#include "client/operations/command_services.hpp"
 #include "ctl/failure.hpp"
 #include "model/json_fields.hpp"
-#include "model/json_text.hpp"
 #include "model/member_view.hpp"
 #include "model/visible_text.hpp"
-#include "operations/model/server_steps.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -84,40 +81,6 @@ void refuse_loss_of(const boost::json::array& slots) {
   if (!slots.empty())
     throw Failure{
         "No switchover: it would lose a logical slot. Keep that as said above, or drop it if nobody needs it"};
-}
-
-boost::json::array tell_unlogged_tables(Context& context, const model::Cluster& cluster) {
-  const auto* leader = cluster.leader_member();
-  if (leader == nullptr || !leader->runs_matriarch() || !context.strict()) return {};
-  const boost::json::object request{{"id", client::random_id()},
-                                    {"step", operations::step::kListUnlogged.name},
-                                    {"arguments", boost::json::object()}};
-  const auto post = [&](const char* endpoint) {
-    return context.call({.api_url = leader->api_url,
-                         .method = "POST",
-                         .endpoint = endpoint,
-                         .body = model::write_json(request),
-                         .timeout = std::chrono::seconds(2)});
-  };
-  const auto begun = post("matriarch/steps");
-  if (!begun || begun->status != 202) return {};  // the switchover fails alike, or the leader is of an earlier release
-  boost::json::object news;
-  for (auto wait = context.waiting(std::chrono::seconds(5), model::Milliseconds(10));
-       wait.again() && !news.contains("result") && !news.contains("failure");)
-    news = object_in(post("matriarch/steps/progress"));
-  if (!news.contains("result")) {
-    context.progress()
-        << "Warning: unlogged tables will be empty afterwards, and it is not known whether any has rows\n";
-    return {};
-  }
-  const auto found = operations::decode<operations::UnloggedTables>(model::object_at(news, "result"));
-  if (!found.names.empty())
-    fmt::print(
-        context.progress(),
-        "Warning: these unlogged tables will be empty afterwards, unless you first ALTER TABLE ... SET LOGGED: {}{}\n",
-        model::on_one_line(fmt::format("{}", fmt::join(found.names, ", "))),
-        found.more > 0 ? fmt::format(", and {} more", found.more) : "");
-  return boost::json::value_from(found.names).as_array();
 }
 
 boost::json::array warn_of_unkept_slots(Context& context, const Facts& facts) {

@@ -1,4 +1,4 @@
-// What a planned change of primary would cost: logical slots, the rows of unlogged tables, and sessions that are ended.
+// What a planned change of primary would cost: logical slots, and sessions that are ended.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -13,9 +13,6 @@ namespace matriarch::ctl {
 boost::json::array warn_of_unkept_slots(Context& context, const Facts& facts);
 // Throws Failure if there is one.
 void refuse_loss_of(const boost::json::array& slots);
-
-// Warns of the leader's unlogged tables that have rows. Returns their names.
-boost::json::array tell_unlogged_tables(Context& context, const model::Cluster& cluster);
 
 // One question to the leader, so that a cluster without any need not wait for the answers of all members.
 bool leader_has_logical_slots(Context& context, const model::Cluster& cluster);

@@ -80,9 +80,20 @@ struct UnloggedTables {
 };
 BOOST_DESCRIBE_STRUCT(UnloggedTables, (), (names, more))
 
+struct ProposedConfiguration {
+  json::object configuration;  // dynamic
+};
+BOOST_DESCRIBE_STRUCT(ProposedConfiguration, (), (configuration))
+
+struct ParameterVerdict {
+  std::string rejected, reason;  // the parameters with which the server would not start; empty: none
+};
+BOOST_DESCRIBE_STRUCT(ParameterVerdict, (), (rejected, reason))
+
 namespace step {
 
 inline constexpr Step<Nothing, UnloggedTables> kListUnlogged{"list-unlogged", Guard::kRoutine};
+inline constexpr Step<ProposedConfiguration, ParameterVerdict> kTryParameters{"try-parameters", Guard::kOnFiles};
 inline constexpr Step<Nothing> kAnswer{"answer", Guard::kRoutine};
 inline constexpr Step<Nothing> kCheckpoint{"checkpoint", Guard::kRoutine};
 inline constexpr Step<TrialOrder> kTryServer{"try-server", Guard::kOnFiles};

@@ -149,6 +149,26 @@ void log_new(Site& site, std::vector<std::string> complaints) {
   site.of_configuration.complaints = std::move(complaints);
 }
 
+// Takes the changes with which the server would not start out of `values`. They are tried again when they differ, at
+// a start, and at `matriarch reload`: the library may have been installed since.
+asio::awaitable<void> leave_out_rejected(Site& site, Values& values) {
+  Configuration& configuration = site.configuration;
+  if (!configuration.tries_parameters || configuration.custom_bootstrap) co_return;
+  auto compare = [path = site.paths().conf(), values] { return changes_to(read_config(path), values); };
+  ParameterChanges changes = co_await on_file_thread(site.files, std::move(compare));
+  if (changes.empty() || changes != configuration.untaken) {
+    auto trial = [program = site.program("postgres"), version = site.major_version(), paths = site.paths(), changes] { return try_parameters(program, version, paths, changes); };
+    model::Result<RejectedParameters> tried;
+    if (!changes.empty()) tried = co_await on_file_thread(site.files, std::move(trial));
+    if (!tried) site.warn("the changed parameters are written without a trial: " + tried.error());
+    configuration.rejected = tried.value_or(RejectedParameters());
+    std::erase_if(changes, [&](const auto& change) { return !configuration.rejected.undo.contains(change.first); });
+    configuration.untaken = std::move(changes);
+    if (!configuration.untaken.empty()) site.warn(describe_rejected(configuration.rejected));
+  }
+  apply_changes(configuration.rejected.undo, values);
+}
+
 // ---- what a reload could not change ------------------------------------------------------------------------------
 
 // What only a restart can change. PostgreSQL says so itself, but for what was given on its command line: there the files do not count.
@@ -251,6 +271,9 @@ asio::awaitable<model::Result<Configured, std::string>> write_configuration(Site
   model::CheckedSettings accepted = co_await checked(site, parameters.values);
   parameters.complaints.insert(parameters.complaints.end(), accepted.complaints.begin(), accepted.complaints.end());
 
+  if (is_start) site.configuration.untaken.clear();
+  co_await leave_out_rejected(site, accepted.accepted);
+
   ConfigFiles files{.paths = site.paths()};
   files.conf.derived = co_await derive_parameters(site, accepted.accepted);
   files.conf.parameters = accepted.accepted;
@@ -284,6 +307,7 @@ asio::awaitable<Outcome> reload_configuration(std::shared_ptr<Site> site_ptr, bo
   const auto role = site.board.now().role;
   if (!site.is_running() || site.configuration.custom_bootstrap) co_return Outcome();
   if (forced) site.configuration.host.reset();
+  if (forced) site.configuration.untaken.clear();
   const auto written = co_await write_configuration(site, role, false);
   if (!written) co_return failure(written.error());
   const bool can_ask = site.board.now().state == model::PostgresState::kRunning;

@@ -79,6 +79,15 @@ bool is_file_of_site(std::string_view name) {
   return !is_replaced_with_data(name) && !is_among(kAccessRules, name) && !is_among(kOfNobody, name);
 }
 
+void link_site_files(const fs::path& directory, const fs::path& into) {
+  std::error_code has_none;
+  for (const auto& entry : fs::directory_iterator(directory, has_none)) {
+    const fs::path link = into / entry.path().filename();
+    if (is_file_of_site(link.filename().native()) && !fs::exists(fs::symlink_status(link)))
+      fs::create_symlink(entry.path(), link);
+  }
+}
+
 bool is_replaced_by_rewind(std::string_view name) {
   return is_server_state(name) || is_among(kOfExtensions, name) ||
          (name.starts_with("pgsql_tmp") && !name.starts_with("pgsql_tmp.matriarch."));

@@ -12,6 +12,9 @@ namespace matriarch::postgres {
 // Whether an entry at the top of the data directory is one of them. The server's state and configuration, an
 // extension's data and the agent's notes are not.
 bool is_file_of_site(std::string_view name);
+// Links such files into the directory of a trial, because parameters may name them by relative paths. A link shows its
+// target's owner and mode. Throws.
+void link_site_files(const std::filesystem::path& directory, const std::filesystem::path& into);
 
 // The server's state and what must fit it, as an extension's data.
 bool is_replaced_by_rewind(std::string_view name);

@@ -74,6 +74,17 @@ std::string render(const PostgresqlConf& conf) {
   return text;
 }
 
+std::map<std::string, std::string> written_parameters(std::string_view conf) {
+  std::map<std::string, std::string> values;
+  bool follows_include = false;
+  for (const auto line : lines_of(conf)) {
+    const std::string_view name = assigned_name(line);
+    if (follows_include && !name.empty()) values[std::string(name)] = written_parameter(line, name);
+    follows_include = follows_include || name == "include";
+  }
+  return values;
+}
+
 std::string written_parameter(std::string_view conf, std::string_view name) {
   std::string found;
   for (auto line : lines_of(conf)) {

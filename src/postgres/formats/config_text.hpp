@@ -22,6 +22,8 @@ struct PostgresqlConf {
 // Header, derived parameters, include, sorted parameters as name = 'value' with ' and \ doubled, files, recovery section.
 std::string render(const PostgresqlConf& conf);
 
+// The parameters and recovery settings of a text from render(), without the derived ones.
+std::map<std::string, std::string> written_parameters(std::string_view conf);
 // The value that a text from render() gives to a parameter; empty: none.
 std::string written_parameter(std::string_view conf, std::string_view name);
 

@@ -167,12 +167,14 @@ asio::awaitable<void> learn_what_it_refuses(Site& site, Deadline deadline) {
   const auto rows = co_await site.session.query(std::move(sql), deadline);
   if (!rows) co_return site.warn("could not ask whether the server takes its files: " + rows.error().what);
   std::string cause = rows->empty() ? "" : rows->front().front().value_or("");
+  if (cause.empty()) cause = site.configuration.rejected_alteration;
   if (const std::string login = site.session.refusal_of_new_login(); cause.empty() && !login.empty()) {
     cause = "the agent's new login (postgresql.authentication.superuser, use_unix_socket): " + login;
   }
-  const std::string refused = cause.empty() ? "" : "the next start would fail because of " + cause;
-  if (std::exchange(site.of_configuration.refused, refused) == refused) co_return;
-  if (!refused.empty()) site.journal.event("setting_refused", {{"reason", refused}});
+  const std::string refused =
+      cause.empty() ? describe_rejected(site.configuration.rejected) : "the next start would fail because of " + cause;
+  const bool is_new = std::exchange(site.of_configuration.refused, refused) != refused;
+  if (is_new && !refused.empty()) site.journal.event("setting_refused", {{"reason", refused}});
   note_troubles(site, Topic::kNextStart, {{TroubleKind::kSettingRefused, refused}});
 }
 
@@ -181,8 +183,10 @@ void note_if_not_let_in(Site& site, const QueryError& error) {
   const std::string& code = error.sqlstate;
   const std::string said = plain_message(error.what);
   if (code.empty() || code.starts_with("57") || code.starts_with("40") || !said.starts_with("FATAL:")) return;
-  note_complaint(site, {code == kTooManyConnections ? TroubleKind::kNoFreeConnection : TroubleKind::kNotLetIn,
-                        "the agent is not let in: " + said});
+  const TroubleKind kind = code == kTooManyConnections ? TroubleKind::kNoFreeConnection
+                           : code == kNoSuchDatabase   ? TroubleKind::kNoDatabase
+                                                       : TroubleKind::kNotLetIn;
+  note_complaint(site, {kind, "the agent is not let in: " + said});
 }
 
 void forget_complaint(Site& site) {

@@ -179,7 +179,8 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   if (was_in_recovery && !status->in_recovery) site->board.tell("left recovery");
   if (status->in_recovery) co_await learn_upstream(*site, *status, deadline);
   if (site->board.now().replay_hold == model::ReplayHold::kSessions) co_await learn_replay_blockers(*site, deadline);
-  if (!site->of_configuration.refused.empty()) co_await learn_what_it_refuses(*site, deadline);  // it may be mended by hand
+  const bool has_rejected = !site->configuration.untaken.empty() || !site->configuration.rejected_alteration.empty();
+  if (has_rejected || has_trouble(site->board.now().troubles, model::TroubleKind::kSettingRefused)) co_await learn_what_it_refuses(*site, deadline);  // it may be mended by hand
   if (status->in_recovery && receives_nothing(*site)) co_await learn_why_it_receives_nothing(site);
   else if (site->postmaster.process == process) forget_complaint(*site);
   auto upstream = status->in_recovery ? upstream_of(*site) : std::nullopt;

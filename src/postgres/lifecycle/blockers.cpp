@@ -11,7 +11,9 @@
 
 #include "model/backoff.hpp"
 #include "model/letter_case.hpp"
+#include "postgres/files/server_files.hpp"
 #include "postgres/formats/text.hpp"
+#include "postgres/health/troubles.hpp"
 #include "postgres/process/backends.hpp"
 #include "postgres/process/fence.hpp"
 #include "postgres/process/server_process.hpp"
@@ -178,6 +180,20 @@ class StopWatch {
   std::map<int, Watched> watched_;
 };
 
+// Whether the server has rows that a kill would lose. If so, this says whom the stop waits for.
+asio::awaitable<bool> waits_for_unlogged_rows(Site& site, std::vector<model::ClientSession> stuck, Deadline until) {
+  auto look = [path = site.data_directory()] { return has_unlogged_rows(path); };
+  const bool has_rows = co_await on_file_thread(site.files, std::move(look));
+  if (!has_rows) co_return false;
+  const std::string says = fmt::format(
+      "the shutdown waits up to {} s more for sessions that do not end, because killing PostgreSQL would empty its "
+      "unlogged tables: {}",
+      std::chrono::ceil<std::chrono::seconds>(left_until(until)).count(), model::to_text(stuck));
+  site.warn(says);
+  note_complaint(site, {model::TroubleKind::kStopWaits, says});
+  co_return true;
+}
+
 // ---- replay ---------------------------------------------------------------------------------------------------------
 
 // For a lock, pg_locks tells who holds it; pg_blocking_pids() does not know the startup process. For a snapshot, a
@@ -329,13 +345,19 @@ asio::awaitable<void> keep_stop_free(std::shared_ptr<Site> site, ProcessId postm
                                      std::shared_ptr<StopBlockers> blockers) {
   StopWatch watch(*site, *blockers);
   const Deadline is_long_from = deadline_in(model::Milliseconds(500));
+  Deadline kill_from = deadline_in(blockers->to_keep_unlogged_rows);
+  bool has_looked_for_rows = false;
   std::vector<model::ClientSession> stuck;
-  while (stuck.empty()) {
+  while (stuck.empty() || !has_passed(kill_from)) {
     co_await sleep_for(model::Milliseconds(has_passed(is_long_from) ? 100 : 20));
     if (site->closed || !site->postmaster.is(postmaster)) co_return;
     Backends backends = backends_of(postmaster.pid);
     stuck = co_await watch.look(std::move(backends));
+    if (stuck.empty() || has_passed(kill_from) || std::exchange(has_looked_for_rows, true)) continue;
+    const bool waits = co_await waits_for_unlogged_rows(*site, stuck, kill_from);
+    if (!waits) kill_from = {};
   }
+  if (!site->postmaster.is(postmaster)) co_return;
   // Not by a signal to the session: a wait for a synchronous standby that is cancelled reports COMMIT.
   tell_sessions_ended(*site, stuck, "they hold up the stop and do not end, so PostgreSQL is killed");
   blockers->was_fenced = true;

@@ -28,6 +28,8 @@ struct ConnectedClient {
 struct StopBlockers {
   std::map<int, ConnectedClient> clients;  // by pid
   bool another_site_takes_over = false;    // whoever receives WAL gets all of it, unless it falls silent
+  // How long a primary with rows in unlogged tables waits for sessions instead, since a kill would empty those tables.
+  model::Milliseconds to_keep_unlogged_rows{0};
   bool was_fenced = false;
 };
 

@@ -281,6 +281,11 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   const bool gives_way = mode == ports::StopMode::kImmediate && has_trouble(site->board.now().troubles, model::TroubleKind::kDiskStalled);
   if (!gives_way) co_await run_before_stop(site, limit_from_now(options.request));  // even to start it may wait for the disk
   const auto blockers = std::make_shared<StopBlockers>(StopBlockers{.another_site_takes_over = options.request.archives_last_wal});
+  // After any other stop the next primary is another member, or this one by way of a standby: the rows are lost anyway.
+  const bool is_only_member = site->cluster && site->cluster->members.size() == 1 && !options.request.archives_last_wal;
+  if (was_primary && (options.is_restart || is_only_member)) {
+    blockers->to_keep_unlogged_rows = options.for_sessions.value_or(site->settings->dynamic.primary_start_timeout);
+  }
   if (mode == ports::StopMode::kFast) {
     blockers->clients = co_await connected_clients(*site, std::min(limit_from_now(options.request), deadline_in(model::Milliseconds(300))));
   }
@@ -304,11 +309,13 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
     co_return failure("could not stop PostgreSQL: " + ended.error());
   }
   finish(*site, options, *progress);
+  if (has_trouble(site->board.now().troubles, model::TroubleKind::kStopWaits)) note_complaint(*site, {});
   ports::ShutdownPositions result;
   if (mode == ports::StopMode::kImmediate && has_trouble(site->board.now().troubles, model::TroubleKind::kDiskStalled)) co_return result;  // the lease must not wait for it
   const auto control = co_await read_control_data(*site);
   if (control) result = (co_await shutdown_positions(*site)).value_or(result);
   if (blockers->was_fenced && was_primary && !result.last.known()) result = co_await positions_after_fence(site, options.request, timeline);
+  if (options.on_kill && blockers->was_fenced) options.on_kill();
   if (options.request.on_shutdown_checkpoint) co_await site->callbacks.scripts.give_head_start(kHeadStartOfOnStop);
   if (options.request.archives_last_wal) co_await archive_to_the_end(*site);
   co_return result;

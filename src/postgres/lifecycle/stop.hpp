@@ -8,6 +8,8 @@ namespace matriarch::postgres {
 struct StopOptions {
   ports::StopRequest request;
   bool is_restart = false;  // neither states nor callbacks of a stop, and no wait for the archive; without a limit
+  std::optional<model::Milliseconds> for_sessions = {};  // StopBlockers::to_keep_unlogged_rows; nothing: primary_start_timeout
+  std::function<void()> on_kill = {};                    // sessions did not end, so the server was killed
 };
 // Returns once no postmaster is left; the positions are known after a clean shutdown only. An error: it still runs.
 asio::awaitable<ports::PostgresResult<ports::ShutdownPositions>> stop_server(std::shared_ptr<Site> site, StopOptions options);

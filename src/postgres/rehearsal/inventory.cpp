@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <span>
 
 #include "model/quantity.hpp"
@@ -208,11 +209,33 @@ Inventoried learn_fingerprint_key(Site& site, InventoryMemory& memory) {
   co_return QueryResult<void>();
 }
 
+// No view tells that OpenSSL rejects a value. Our own files are tried before they are written.
+asio::awaitable<void> try_altered_tls(Site& site, const FileSettings& files, InventoryMemory& memory) {
+  std::map<std::string, std::string> altered;
+  for (const auto& [name, setting] : files) {
+    if (setting.is_altered && name.starts_with("ssl")) altered[name] = setting.value;
+  }
+  std::string& rejected = site.configuration.rejected_alteration;
+  if (std::exchange(memory.tried_tls, altered) == altered && rejected.empty()) co_return;
+  const auto names = altered | std::views::keys | std::ranges::to<std::set>();
+  auto trial = [program = site.program("postgres"), version = site.major_version(), paths = site.paths(), names] {
+    return names.empty() ? std::string() : try_alterations(program, version, paths, names);
+  };
+  const auto reason = co_await on_file_thread(site.files, std::move(trial));
+  if (!reason) site.warn("the TLS settings of ALTER SYSTEM could not be tried: " + reason.error());
+  rejected = reason && !reason->empty() ? fmt::format("ALTER SYSTEM SET {}: {}", fmt::join(names, ", "), *reason) : "";
+}
+
 Inventoried look_at_settings(Site& site, Connection& connection, InventoryMemory& memory, FileSettings& files,
                              Probed& probed) {
   const auto lines = co_await query_past_conflicts(connection, kLinesOfFiles, deadline_in(kRehearsalPatience));
   if (!lines) co_return std::unexpected(lines.error());
   files = read_file_settings(*lines);
+  co_await try_altered_tls(site, files, memory);
+  // A library or locale that is missing here is still needed here.
+  for (const auto& [name, value] : site.configuration.untaken) {
+    if (value && (name.ends_with("_libraries") || name.starts_with("lc_"))) files[name].value = *value;
+  }
   const auto read_only = files.find("default_transaction_read_only");
   const bool is_on = read_only != files.end() && model::parse_server_boolean(read_only->second.value) == true;
   note_troubles(site, model::Topic::kDefaults,

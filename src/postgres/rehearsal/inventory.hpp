@@ -15,6 +15,7 @@ inline constexpr std::array kChecksOfInventory{
 struct InventoryMemory {
   Databases databases;
   std::string fingerprint_key;
+  std::map<std::string, std::string> tried_tls;  // what ALTER SYSTEM had set at the last trial
 };
 
 // For settings that are not in force yet. Rows of kind, name, size and the setting; the library is missing where the

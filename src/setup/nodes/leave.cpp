@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "client/member_steps.hpp"
 #include "client/roster.hpp"
 #include "host/debian_cluster.hpp"
 #include "host/disks.hpp"
@@ -135,6 +136,7 @@ boost::json::object leave(Client& client, const Departure& departure) {
   if (cluster && !is_last && !force) check_vote(client);
   boost::json::object document{
       {"left", settings.scope}, {"data_dir", settings.postgresql.data_dir}, {"changed", !client.is_dry_run()}};
+  if (cluster && !is_last && cluster->is_led_by(settings.name)) client::tell_unlogged_tables(client, *cluster);
   if (client.is_dry_run()) {
     client.tell("{} would leave {}{}. Its service would stop, and {} would be removed", settings.name.text,
                 settings.scope, is_last ? ", which ends with it" : "", files.configuration);

@@ -470,8 +470,7 @@ def test_the_operator_is_told_in_the_words_of_the_server(build):
     with Herd(build, scope="calm", dynamic={"synchronous_mode": False}) as herd:
         herd.start(90)
         leader, standby = herd.leader(), herd.replicas()[0]
-        standby.extra = {"postgresql": {"parameters": {"unix_socket_directories": str(standby.directory), "shared_preload_libraries": "no_such_thing"}}}
-        standby.write_settings()
+        standby.query("ALTER SYSTEM SET shared_preload_libraries = no_such_thing")  # in its own file it would be left out
         herd.ctl("reload", herd.scope, standby.name, "--force")
         system.wait_until(lambda: "pending_restart" in standby.status(), 20, "the setting is read")
         assert herd.ctl("restart", herd.scope, standby.name, "--force").returncode != 0
@@ -479,9 +478,7 @@ def test_the_operator_is_told_in_the_words_of_the_server(build):
         for command in ("status", "why", "events"):
             assert reason in herd.ctl(command, node=leader).stdout, command
         assert f"restart {herd.scope} {standby.name}" in herd.ctl("status", node=leader).stdout
-        standby.extra = {}
-        standby.write_settings()
-        herd.ctl("reload", herd.scope, standby.name, "--force")
+        (standby.data / "postgresql.auto.conf").write_text("")
         herd.wait_healthy(60)
 
         for value in ("off", "null"):
@@ -511,9 +508,12 @@ def test_a_setting_that_the_next_start_would_fail_on_is_named_at_once(build):
     with Herd(build, scope="calm", dynamic={"synchronous_mode": False}) as herd:
         herd.start(90)
         standby = herd.replicas()[0]
-        herd.configure(**{"postgresql.parameters.timezone": "Europe/Berln"})
+        altered = standby.data / "postgresql.auto.conf"  # in the configuration it would be refused
+        altered.write_text("timezone = 'Europe/Berln'\n")
+        herd.do("reload", herd.scope, standby.name, "--force")
         status_has("the next start would fail because of timezone = 'Europe/Berln'")
-        herd.configure(**{"postgresql.parameters.timezone": "null", "postgresql.parameters.huge_pages": "off"})
+        altered.write_text("")
+        herd.configure(**{"postgresql.parameters.huge_pages": "off"})
         status_has("rolling-restart")  # what only waits for a restart is no mistake
         reload_with("local all all trust", "host all all all scram-sha-256", "host app app all md6")
         status_has('invalid authentication method "md6"')

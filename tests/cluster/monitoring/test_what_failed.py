@@ -4,6 +4,7 @@ import signal
 import time
 import urllib.request
 
+import psycopg2
 import pytest
 from herd import system
 from herd.cluster import Herd
@@ -18,7 +19,9 @@ def test_a_setting_that_keeps_one_member_down_is_not_tried_on_the_others(build):
         herd.start(90)
         leader, standby = herd.leader(), herd.replicas()[0]
         postmaster = leader.postmaster()
-        herd.configure(**{"postgresql.parameters.shared_preload_libraries": "no_such_thing"})
+        for node in herd.nodes:  # in the configuration it would be refused
+            node.query("ALTER SYSTEM SET shared_preload_libraries = no_such_thing")
+        herd.configure(**{"postgresql.parameters.huge_pages": "off"})
         system.wait_until(lambda: all("pending_restart" in node.status() for node in herd.nodes), 20, "the setting is read")
         assert herd.ctl("restart", herd.scope, standby.name, "--force").returncode != 0
         system.wait_until(lambda: "start failed" in herd.ctl("list").stdout, 20, "the failure is published")
@@ -114,3 +117,16 @@ def test_a_copied_file_does_not_wait_for_its_place_in_the_embedded_store(build):
         herd.nodes.remove(copy)
         assert code != 0 and f"there is already a node named '{original.name}' running" in said
         herd.wait_healthy(60)
+
+
+def test_status_says_how_to_bring_back_the_agents_database(build):
+    with Herd(build, size=1, bare=True) as herd:
+        herd.start(90)
+        [node] = herd.nodes
+        template = psycopg2.connect(node.dsn(), dbname="template1", connect_timeout=10)
+        template.autocommit = True
+        template.cursor().execute("DROP DATABASE postgres WITH (FORCE)")
+        system.wait_until(lambda: "CREATE DATABASE postgres" in herd.ctl("status").stdout, 60, lambda: herd.ctl("status").stdout)
+        assert "not possible" not in herd.ctl("status").stdout
+        template.cursor().execute("CREATE DATABASE postgres")
+        system.wait_until(lambda: node.get("/primary")[0] == 200, 60, "the agent is back")

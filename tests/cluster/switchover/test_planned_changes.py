@@ -1,6 +1,8 @@
 """A switchover, a restart and a major upgrade lose nothing without saying so first."""
+import concurrent.futures
 import contextlib
 import json
+import signal
 import subprocess
 import time
 
@@ -8,6 +10,7 @@ import psycopg2
 import pytest
 from herd import system
 from herd.day_two import DayTwo, upgrade_to
+from herd.etcd import EtcdHerd
 from herd.sql import in_session
 
 pytestmark = pytest.mark.long
@@ -28,6 +31,47 @@ def test_a_clean_restart_of_the_only_node_keeps_unlogged_rows(build):
             system.wait_until(lambda: node.status().get("state") == "running" and node.is_leader(), 30, "it is the primary again")
             cluster.add_row()
             assert node.query("SELECT count(*) FROM staging") == [(500,)]
+
+
+def test_a_restart_waits_for_a_session_to_keep_unlogged_rows_and_fails_if_it_kills(build):
+    with DayTwo(build, size=1) as cluster, concurrent.futures.ThreadPoolExecutor() as pool:
+        cluster.start()
+        [node] = cluster.nodes
+        cluster.write("CREATE UNLOGGED TABLE staging AS SELECT generate_series(1, 500)")
+        session = node.connect()
+        system.send([session.get_backend_pid()], signal.SIGSTOP)
+        restart = pool.submit(cluster.ctl, "restart", "--force", timeout=120)
+        system.wait_until(lambda: restart.done() or "would empty its unlogged tables" in cluster.ctl("status").stdout, 60, "status says whom it waits for")
+        system.send([session.get_backend_pid()], signal.SIGCONT)
+        assert restart.result().returncode == 0
+        assert node.query("SELECT count(*) FROM staging") == [(500,)]
+
+        session = node.connect()
+        system.send([session.get_backend_pid()], signal.SIGSTOP)
+        killed = cluster.ctl("restart", "--force", "--timeout", "8", timeout=120)
+        assert killed.returncode != 0 and "had to be killed" in killed.stdout and "unlogged tables are empty" in killed.stdout
+        system.wait_until(lambda: node.get("/primary")[0] == 200, 60, "it is the primary again")
+
+
+def test_every_planned_change_of_the_primary_names_unlogged_tables(build):
+    with DayTwo(build, size=3) as cluster:
+        cluster.start()
+        primary, named = cluster.leader(), "SET LOGGED: public.staging in postgres"
+        cluster.write("CREATE UNLOGGED TABLE staging AS SELECT 1 AS one")
+        assert named not in cluster.says("restart", "--dry-run")
+        for words in (["drain"], ["failover", "--candidate", cluster.candidate().name], ["demote-cluster", "--host", "127.0.0.1", "--port", cluster.ports.take()]):
+            assert named in cluster.says(*words, "--dry-run", node=primary), words
+        assert named in cluster.says("drain", node=primary)
+
+
+def test_a_restart_as_a_standby_names_unlogged_tables(build):
+    with EtcdHerd(build, size=2, dynamic={"synchronous_mode": True, "synchronous_mode_strict": True}) as herd:
+        herd.start()
+        primary, [standby] = herd.leader(), herd.replicas()
+        primary.query("CREATE UNLOGGED TABLE staging AS SELECT 1 AS one")
+        assert "staging" not in herd.says("restart", herd.scope, primary.name, "--dry-run", node=primary)
+        standby.stop()
+        assert "staging" in herd.says("restart", herd.scope, primary.name, "--dry-run", node=primary)
 
 
 def test_a_switchover_names_unlogged_tables_and_leaves_no_logical_slot_behind(build):

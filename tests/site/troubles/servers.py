@@ -53,9 +53,9 @@ def larger_buffers(scene):
 
 @trouble("setting_refused")
 def unknown_time_zone(scene):
-    scene.configure("-p log_timezone=Atlantis")
-    found = yield
-    scene.follow(found["setting_refused"], "--force -p log_timezone=null")
+    """In a node's own file: `edit-config` would refuse it."""
+    with scene.file_changed(scene.standby, lambda settings: settings["postgresql"].setdefault("parameters", {}).update(log_timezone="Atlantis")):
+        yield
 
 
 @trouble("member_not_running")

@@ -1,19 +1,48 @@
 // Taking a member out of service, and back.
 
+#include "model/guc_check.hpp"
 #include "model/pooler_tables.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/server/server_trial.hpp"
 #include "operations/steps/server/stopping.hpp"
 #include "operations/steps/steps.hpp"
+#include "postgres/configuration/parameter_trial.hpp"
 #include "postgres/files/data_directory.hpp"
 #include "postgres/formats/config_text.hpp"
 #include "postgres/formats/conninfo.hpp"
+#include "postgres/formats/server_parameters.hpp"
+#include "settings/effective.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
 namespace {
 
 void answer(const Node& /*node*/) {}
+
+// Only what the proposal changes: a mistake that is stored already must not block other changes.
+ParameterVerdict try_proposed_parameters(const Node& node, const ProposedConfiguration& proposed) {
+  const std::string conf = postgres::read_config(node.config_paths().conf());
+  if (!postgres::is_rendered(conf)) return {};  // it has no data yet
+  const int version = std::stoi(major_version_in(node.data())) * 10000;
+  const auto role =
+      fs::exists(node.data() / "standby.signal") ? model::PostgresRole::kReplica : model::PostgresRole::kPrimary;
+  const auto changes_by = [&](const json::object& dynamic) {
+    const model::Settings settings =
+        settings::make_settings(settings::load(node.source), {.store = dynamic, .cached = node.dynamic}).settings;
+    const std::optional<std::string> no_sync_names;
+    const auto values = postgres::compute_parameters(
+                            {.settings = settings, .role = role, .major_version = version, .sync_names = no_sync_names})
+                            .values;
+    return postgres::changes_to(conf, model::check_settings(values, version, nullptr).accepted);
+  };
+  postgres::ParameterChanges changes = changes_by(proposed.configuration);
+  for (const auto& [name, value] : changes_by(node.dynamic)) {
+    if (changes.contains(name) && changes.at(name) == value) changes.erase(name);
+  }
+  const auto rejected =
+      must(postgres::try_parameters(node.bin_dir() / "postgres", version, node.config_paths(), changes));
+  return {rejected.names(), rejected.reason};
+}
 
 void try_server(const Node& node, const TrialOrder& order) {
   if (!fs::exists(node.config_paths().auto_conf())) return;  // its files will be the backup's, and are tried then
@@ -149,6 +178,7 @@ void release(const Node& node) {
 std::vector<StepWork> server_steps() {
   return {{step::kAnswer, answer},
           {step::kTryServer, try_server},
+          {step::kTryParameters, try_proposed_parameters},
           {step::kCheckpoint, checkpoint},
           {step::kTellPoolers, tell_poolers},
           {step::kStop, stop},

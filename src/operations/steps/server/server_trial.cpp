@@ -33,16 +33,6 @@ Node moved_into(const fs::path& trial, const fs::path& bin_dir, Node node) {
   return node;
 }
 
-// Links the site's files, which the configuration may name by relative paths. A link shows its target's owner and mode.
-void link_files(const fs::path& directory, const fs::path& into) {
-  std::error_code has_none;
-  for (const auto& entry : fs::directory_iterator(directory, has_none)) {
-    const fs::path link = into / entry.path().filename();
-    if (postgres::is_file_of_site(link.filename().native()) && !fs::exists(fs::symlink_status(link)))
-      fs::create_symlink(entry.path(), link);
-  }
-}
-
 }  // namespace
 
 ServerTrial::ServerTrial(const Node& node, const fs::path& bin_dir, const std::string& superuser)
@@ -66,9 +56,9 @@ void ServerTrial::clear() const {
 
 void ServerTrial::write_configuration() const {
   const postgres::ConfigPaths real = node_.config_paths();
-  link_files(node_.data(), server_.data);
-  link_files(node_.data().parent_path(), server_.data.parent_path());
-  link_files(real.config_directory, server_.data);
+  postgres::link_site_files(node_.data(), server_.data);
+  postgres::link_site_files(node_.data().parent_path(), server_.data.parent_path());
+  postgres::link_site_files(real.config_directory, server_.data);
   must(system::write_atomically(server_.data / "postgresql.auto.conf", postgres::read_config(real.auto_conf())));
   const Node moved = moved_into(server_.data, server_.bin_dir, node_);
   LocalSite local(moved);
