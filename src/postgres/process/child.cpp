@@ -7,6 +7,8 @@
 
 #include <boost/system/system_error.hpp>
 
+#include "system/proc.hpp"
+
 namespace matriarch::postgres {
 namespace {
 
@@ -45,11 +47,13 @@ asio::awaitable<Waited> wait_for_end(Running& running, Deadline deadline) {
 }
 
 asio::awaitable<Waited> supervise(Running& running, const MayGoOn& may_go_on, Deadline deadline) {
-  if (!may_go_on) co_return co_await wait_for_end(running, deadline);
-  for (;;) {
+  for (int seconds_without_program = 0;;) {
     const Deadline next = std::min(deadline, deadline_in(model::Milliseconds(1000)));
     Waited waited = co_await wait_for_end(running, next);
     if (waited.ended || waited.cancelled || next == deadline) co_return waited;
+    // It has failed, and its reaper cannot kill what is left.
+    if (!system::process_stat(running.pid()) && ++seconds_without_program == 2) running.report_survivors();
+    if (!may_go_on) continue;
     bool goes_on = false;
     try {
       goes_on = co_await may_go_on(running.pid());
