@@ -1,6 +1,7 @@
 // Taking a member out of service, and back.
 
 #include "model/guc_check.hpp"
+#include "model/masks.hpp"
 #include "model/pooler_tables.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/server/server_trial.hpp"
@@ -35,7 +36,7 @@ ParameterVerdict try_proposed_parameters(const Node& node, const ProposedConfigu
                             .values;
     return postgres::changes_to(conf, model::check_settings(values, version, nullptr).accepted);
   };
-  postgres::ParameterChanges changes = changes_by(proposed.configuration);
+  postgres::ParameterChanges changes = changes_by(must(model::with_real_values(proposed.configuration, node.dynamic)));
   for (const auto& [name, value] : changes_by(node.dynamic)) {
     if (changes.contains(name) && changes.at(name) == value) changes.erase(name);
   }
