@@ -20,11 +20,10 @@
 #include "node_files/node_certificates.hpp"
 #include "node_files/passwords.hpp"
 #include "routers/addresses.hpp"
-#include "routers/admitted_clients.hpp"
 #include "routers/connections.hpp"
 #include "routers/follower.hpp"
+#include "routers/setup/generated_router.hpp"
 #include "routers/setup/pooler_program.hpp"
-#include "routers/setup/router_hba.hpp"
 #include "routers/written_file.hpp"
 #include "setup/nodes/new_node.hpp"
 #include "system/command.hpp"
@@ -265,13 +264,13 @@ void load_for_calls(Context& context, bool knows_members) {
 }
 
 // With --from, a file can be made before the cluster exists.
-bool makes_calls(const GenerateOptions& options, bool is_pooler) {
-  return options.from.empty() || options.follow || is_pooler;
+bool makes_calls(const GenerateOptions& options, Program program) {
+  return options.from.empty() || options.follow || program == Program::kPgbouncer;
 }
 
 RoutedCluster members_for(Context& context, const GenerateOptions& options, Program program) {
   auto cluster = options.from.empty() ? RoutedCluster() : members_of_files(options.from);
-  if (makes_calls(options, program == Program::kPgbouncer)) load_for_calls(context, !cluster.members.empty());
+  if (makes_calls(options, program)) load_for_calls(context, !cluster.members.empty());
   if (options.from.empty()) {
     const auto name = context.cluster_name(options.names.size() > 1 ? std::optional(options.names[1]) : std::nullopt);
     cluster = routers::routed_members(*context.read(name), name);
@@ -410,39 +409,6 @@ routers::Following following(const GenerateOptions& options, const ProgramRow& r
   return what;
 }
 
-// The addresses that the primary admits. A new primary needs a moment to read them.
-std::optional<model::HbaLines> hba_of_primary(Context& context, ClusterMonitor& monitor) {
-  for (auto wait = context.waiting(3s, 200ms); wait.again() && monitor.targets(std::nullopt);) {
-    if (const auto& lines = monitor.proxy_hba()) return lines;
-  }
-  return std::nullopt;
-}
-
-// Refuses a router that would let in whom pg_hba keeps out. Returns whom HAProxy admits.
-std::optional<std::vector<model::AdmissionRule>> admission_for(Context& context, const GenerateOptions& options,
-                                                               const routers::Following& what,
-                                                               ClusterMonitor& monitor) {
-  const bool is_pooler = what.router == model::RouterKind::kPgbouncer;
-  const bool asks_members = !what.is_only_for_its_host && makes_calls(options, is_pooler);
-  const auto lines = asks_members ? hba_of_primary(context, monitor) : std::nullopt;
-  if (!is_pooler && !lines && !what.is_only_for_its_host) {
-    if (what.clients.empty()) throw Failure{std::string(routers::kHbaIsUnknown)};
-    context.warn("pg_hba is not known, so HAProxy admits this host and all of --clients, and nobody else");
-  }
-  if (asks_members) {
-    routers::require_no_bypass(context, monitor.cluster().scope,
-                               {.risks_trust = options.risks_trust, .risks_bypass = options.risks_bypass}, lines,
-                               {.kind = is_pooler ? model::RouterKind::kPgbouncer : model::RouterKind::kHaproxy,
-                                .address = {"", what.port},
-                                .edition = is_pooler ? 1 : model::kRouterEdition,  // the first admits every address
-                                .clients = options.clients});
-  }
-  if (is_pooler) return std::nullopt;
-  routers::AdmittedClients clients(context, std::nullopt, what.clients, what.is_only_for_its_host);
-  if (lines) must(clients.take(*lines));
-  return clients.now(monitor.cluster()).rules;
-}
-
 void deliver(Context& context, const GenerateOptions& options, const std::string& text, mode_t mode) {
   bool is_new = false;
   if (options.output) {
@@ -522,7 +488,10 @@ int run_generate(Context& context, Words words) {
     routers::require_whole_pipelines(routers::examine_pooler(host::installed_program("pgbouncer")));
   if (row.port != 0 && !(options.follow && is_in_use)) {
     if (row.program == Program::kPgbouncer) must(render(monitor, learnt));  // a missing primary is the plainer error
-    learnt.admission = admission_for(context, options, what, monitor);
+    learnt.admission = routers::admission_of_generated(
+        context, monitor, what,
+        {.clients = options.clients, .risks_trust = options.risks_trust, .risks_bypass = options.risks_bypass},
+        makes_calls(options, row.program));
   }
   if (options.follow && !context.is_dry_run()) {
     if (row.program == Program::kDirect) must(routers::try_ending_a_connection(context.io()));
