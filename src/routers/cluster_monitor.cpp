@@ -146,7 +146,9 @@ void ClusterMonitor::refresh(const std::string& users) {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_refresh_ || successor_is_due()) return;
   next_refresh_ = now + kBetweenRefreshes;
-  const auto answers = ask_everybody("cluster?router=" + router_ + (users.empty() ? "" : "&users=" + users));
+  // Only a router is told the stamp. The members ignore a name that is not listed.
+  const std::string name = router_.empty() ? "unlisted" : router_;
+  const auto answers = ask_everybody("cluster?router=" + name + (users.empty() ? "" : "&users=" + users));
   for (std::size_t i = 0; i < answers.size(); ++i) {
     if (!says_yes(answers[i])) continue;
     auto found = read_members(answers[i]->body, "GET /cluster");

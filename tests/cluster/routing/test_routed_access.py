@@ -72,16 +72,20 @@ def until(host, condition, what):
 
 @contextmanager
 def hba_line(herd, line):
-    herd.do("hba", "add", "--force", "--first", line)
-    yield
-    herd.do("hba", "remove", "--force", line)
+    herd.do("hba", "add", "--force", "--allow-lock-out", "--first", line)
+    try:
+        yield
+    finally:
+        herd.do("hba", "remove", "--force", line)
 
 
 @contextmanager
 def parameter(herd, name, value):
     herd.nodes[0].query(f"ALTER SYSTEM SET {name} = '{value}'", "SELECT pg_reload_conf()")
-    yield
-    herd.nodes[0].query(f"ALTER SYSTEM RESET {name}", "SELECT pg_reload_conf()")
+    try:
+        yield
+    finally:
+        herd.nodes[0].query(f"ALTER SYSTEM RESET {name}", "SELECT pg_reload_conf()")
 
 
 def promise(herd):
@@ -120,7 +124,9 @@ def test_a_line_with_a_warning_does_not_stop_pgbouncer_from_following_pg_hba(her
 def test_each_client_of_the_session_pool_has_a_server_process_of_its_own(herd, host):
     port = host.pools["session"]
     assert len({ask(herd, port, "SELECT pg_backend_pid()") for _ in range(10)}) == 10
-    assert ask(herd, port, "SELECT random() FROM setseed(0.5)") and ask(herd, port, "SELECT random()") != ask(herd, port, "SELECT random() FROM setseed(0.5)")
+    seeded = ask(herd, port, "SELECT random() FROM setseed(0.5)")
+    assert ask(herd, port, "SELECT 1 FROM setseed(0.5)") == 1
+    assert ask(herd, port, "SELECT random()") not in (seeded, None)
 
 
 @pytest.mark.parametrize("name, value", [("TimeZone", "Asia/Tokyo"), ("default_transaction_read_only", "on"), ("DateStyle", "German, DMY")])
@@ -137,7 +143,7 @@ def test_a_new_client_sees_the_present_settings_of_the_server(herd, host, name, 
     node = herd.nodes[0]
     until(host, pools_agree, "at first")
     with parameter(herd, name, value):
-        until(host, lambda: node.query(f"SHOW {name}") == [(value,)] or name == "DateStyle", "the server has reloaded")
+        until(host, lambda: node.query(f"SHOW {name}") == [(value,)], "the server has reloaded")
         until(host, pools_agree, "after the change")
     until(host, pools_agree, "after it was taken back")
 
@@ -191,7 +197,7 @@ def test_generated_routers_do_not_undo_a_reject(herd, host):
         way.follow(*way.words, "--reload", f"kill -USR2 {way.main.pid}")
         with hba_line(herd, f"host all all {rejected}/32 reject"):
             until(host, lambda: ask(herd, way.port) is None, "HAProxy keeps it out")
-            for refusal in (herd.ctl("generate", "pgbouncer"), system.run(Pgbouncer(herd).command())):  # with credentials, and without
+            for refusal in (host.matriarch("generate", "pgbouncer"), system.run(Pgbouncer(herd).command())):  # with credentials, and without
                 assert refusal.returncode == 1 and f"from {rejected}/32" in refusal.stderr
             assert f"src {rejected}/32" in system.stdout_of(host.matriarch("generate", "haproxy"))
         until(host, lambda: ask(herd, way.port), "it gets in again")
