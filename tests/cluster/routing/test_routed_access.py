@@ -129,7 +129,7 @@ def test_each_client_of_the_session_pool_has_a_server_process_of_its_own(herd, h
     assert ask(herd, port, "SELECT random()") not in (seeded, None)
 
 
-@pytest.mark.parametrize("name, value", [("TimeZone", "Asia/Tokyo"), ("default_transaction_read_only", "on"), ("DateStyle", "German, DMY")])
+@pytest.mark.parametrize("name, value", [("TimeZone", "Asia/Tokyo"), ("default_transaction_read_only", "on"), ("IntervalStyle", "iso_8601")])
 def test_a_new_client_sees_the_present_settings_of_the_server(herd, host, name, value):
     def seen(port, address=None):
         try:
