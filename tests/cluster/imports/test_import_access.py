@@ -90,7 +90,7 @@ def test_the_sources_pg_hba_comes_along_and_no_cutover_widens_it(build):
 def test_start_asks_about_what_it_cannot_know_or_limit(build):
     with sides(build, size=1, is_hosted=True) as (source, target):
         def question():
-            return target.says("import", "start", *target.naming(source), input="n\n", code=1).rpartition("Begin the import?")[0].splitlines()[-1]
+            return target.says("import", "start", *target.naming(source), input="n\n", code=1).rpartition("Begin the import?")[0].rpartition("\n")[2]
 
         assert "pg_hba cannot be read" in (asked := question()) and "no max_slot_wal_keep_size" in asked
         source.ask("ALTER SYSTEM SET max_slot_wal_keep_size = '1GB'")
