@@ -8,9 +8,10 @@ from herd import system
 from herd.cluster import Herd
 
 MARKER = "Zq7marker"
-PARAMETERS = {"shared_preload_libraries": "pg_cron", "cron.use_background_workers": "on", "log_statement": "all", "log_min_duration_statement": 0,
-              "app.shared": f"{MARKER}-1"}
-STATEMENTS = [f"SELECT '{MARKER}'", f"SELECT 1 /* first line\n{MARKER} LOG:  shutting down */", f"SELECT '{MARKER}'::int", f"SELECT * FROM {MARKER}",
+PARAMETERS = {"shared_preload_libraries": "pg_cron", "cron.use_background_workers": "on", "app.shared": f"{MARKER}-1"}
+# Only the test's session logs its statements: those of the agent would push them out of the end of the log.
+STATEMENTS = ["SET log_statement = 'all'", "SET log_min_duration_statement = 0", f"SET application_name = '{MARKER}'",
+              f"SELECT '{MARKER}'", f"SELECT 1 /* first line\n{MARKER} LOG:  shutting down */", f"SELECT '{MARKER}'::int", f"SELECT * FROM {MARKER}",
               f"COPY (SELECT 1) TO '/{MARKER}/file'", f"DO 'BEGIN RAISE LOG ''checkpoint starting: {MARKER}''; RAISE WARNING ''{MARKER}''; END'",
               f"SET app.own = '{MARKER}'", f"SET work_mem = '{MARKER}'", f"SELECT repeat('x', 9000), '{MARKER}'"]
 WAYS_TO_LOG = {"default": {}, "terse": {"log_error_verbosity": "terse", "log_line_prefix": ""},
@@ -32,19 +33,22 @@ def test_a_marker_in_statements_jobs_settings_and_errors_is_not_in_the_archive(b
         herd.start(90)
         node = herd.leader()
         node.query("CREATE EXTENSION pg_cron", "CREATE TABLE ran (text text)",
-                   f"SELECT cron.schedule('* * * * *', $$DO 'BEGIN RAISE LOG ''{MARKER}''; INSERT INTO ran VALUES (''{MARKER}''); END'$$)")
+                   f"SELECT cron.schedule('@reboot', $$DO 'BEGIN RAISE LOG ''{MARKER}''; INSERT INTO ran VALUES (''{MARKER}''); END'$$)")
+        herd.do("restart", herd.scope, "--force")
+        system.wait_until(lambda: node.rows_so_far("TABLE ran"), 90, "the job has run")
         with contextlib.closing(node.connect()) as connection:
             connection.autocommit = True
-            for statement in [f"SET application_name = '{MARKER}'", *STATEMENTS]:
+            for statement in STATEMENTS:
                 with contextlib.suppress(psycopg2.DataError, psycopg2.ProgrammingError, psycopg2.OperationalError):
                     connection.cursor().execute(statement)
-        herd.configure(**{"postgresql.parameters.log_lock_waits": "on"})
         with open(node.data / "postgresql.auto.conf", "a") as file:
             file.write(f"app.altered = '{MARKER}'\n")
         node.query("SELECT pg_reload_conf()")
-        system.wait_until(lambda: node.query("TABLE ran"), 90, "the job has run")
-        logged = "".join(file.read_text(errors="replace") for file in [node.log, *node.data.glob("log/*")])
-        assert MARKER in logged and (way != "french" or "instruction" in logged)
+
+        def logged():
+            return "".join(file.read_text(errors="replace") for file in [node.log, *node.data.glob("log/*")])
+        system.wait_until(lambda: "app.altered" in logged(), 30, "the changed setting is logged")
+        assert MARKER in logged() and "cron job 1" in logged() and (way != "french" or "instruction" in logged())
 
         herd.do("report", "-o", node.directory / "report.tar.gz")
         with tarfile.open(node.directory / "report.tar.gz") as archive:
