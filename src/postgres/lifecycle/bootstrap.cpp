@@ -206,7 +206,7 @@ asio::awaitable<Outcome> bootstrap_cluster(std::shared_ptr<Site> site, model::Bo
   if (const std::string keys = model::keys_with_placeholders(*site->settings); !keys.empty())
     co_return impossible(fmt::format("no cluster is founded with CHANGE-ME or #FIXME as a secret: replace it in {} on every node", keys));
   site->callbacks.are_held = true;  // until finish_bootstrap()
-  site->configuration = Configuration{.sync_names = site->configuration.sync_names};
+  site->configuration = Configuration{.sync_names = site->configuration.sync_names, .tries_parameters = site->configuration.tries_parameters};
   const bool is_custom = how.method != "initdb";
   Outcome done;
   if (is_custom) done = co_await fill_by_method(site, std::move(how));
