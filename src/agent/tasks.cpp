@@ -112,7 +112,8 @@ void Tasks::record_copy(const FinishedTask& finished) {
   if (kind != TaskKind::kClone && kind != TaskKind::kReinitialize && kind != TaskKind::kBootstrapStandbyLeader) return;
   const bool has_data = finished.result == TaskResult::kSucceeded || finished.result == TaskResult::kStillStarting;
   if (has_data) world_.journal.event("copied", {{"from", finished.request.source.text}});
-  else world_.journal.event("copy_failed", {{"from", finished.request.source.text}, {"reason", finished.error.empty() ? "cancelled" : finished.error}});
+  else if (finished.result == TaskResult::kCancelled) world_.journal.event("copy_failed", {{"from", finished.request.source.text}, {"reason", "cancelled"}, {"cancelled", true}});
+  else world_.journal.event("copy_failed", {{"from", finished.request.source.text}, {"reason", finished.error}});
 }
 
 void Tasks::record_restart(const FinishedTask& finished) {

@@ -51,7 +51,7 @@ Rebuild look_at(Context& context, const Member& member) {
 }
 
 // The events of one member after the one with that number; nothing: it keeps none (a Patroni), or is away.
-std::optional<std::vector<MemberEvent>> events_of(Context& context, const Member& member, std::uint64_t after) {
+std::optional<std::vector<client::MemberEvent>> events_of(Context& context, const Member& member, std::uint64_t after) {
   const auto answer = context.call({.api_url = member.api_url, .endpoint = fmt::format("matriarch/events?after={}", after)});
   if (!answer || answer->status != 200) return std::nullopt;
   return client::read_events(answer->body, member.name.text);
@@ -77,11 +77,19 @@ class Copies {
     const auto last = last_event_.find(member.name.text);
     const auto events = last == last_event_.end() ? std::nullopt : events_of(context_, member, last->second);
     if (!events) return seen.over ? std::optional(seen) : std::nullopt;
+    bool was_cancelled = false;
     for (const auto& event : *events) {
+      // --force cancels the copy before ours, so such a failure counts only if no copy follows.
+      if (event.kind == "copy_failed" && model::flag_at(event.details, "cancelled")) {
+        was_cancelled = true;
+        continue;
+      }
       seen.failed = event.kind == "copy_failed";
       if (seen.failed) seen.state = "the copy failed: " + cell_at(event.details, "reason");
       if (seen.failed || event.kind == "copied") return seen;
     }
+    seen.failed = seen.failed || was_cancelled;
+    if (was_cancelled) seen.state = "the copy was cancelled";
     // An agent that was started anew has forgotten.
     constexpr int kLooksWithoutTask = 5;
     const bool is_silent = seen.over && ++looks_without_task_[member.name.text] >= kLooksWithoutTask;

@@ -3,7 +3,7 @@ import signal
 
 import pytest
 from herd import system
-from herd.cluster import Herd
+from herd.etcd import EtcdHerd
 
 # Its child has a session of its own, no parent and no environment, and ignores SIGTERM.
 METHOD = """#!/bin/sh
@@ -15,14 +15,13 @@ METHOD = """#!/bin/sh
 
 @pytest.mark.parametrize("end", ["cancelled", "failed", "agent killed", "agent and guardian killed"])
 def test_its_descendants_have_ended_before_the_next_copy(build, end):
-    with Herd(build, dynamic={"synchronous_mode": False}, bare=True) as herd:
-        *others, last = herd.nodes
+    with EtcdHerd(build, servers=1, size=2, dynamic={"synchronous_mode": False, "ttl": 10, "retry_timeout": 3}, bare=True) as herd:
+        first, last = herd.nodes
         method, pid = last.directory / "restore", last.directory / "pid"
         method.write_text(METHOD.format(pid=pid, rest="exit 1" if end == "failed" else "sleep 600"))
         method.chmod(0o755)
         last.extra = {"postgresql": {"create_replica_methods": ["nightly", "basebackup"], "nightly": {"command": str(method), "no_params": True}}}
-        for node in others:
-            node.start()
+        first.start()
         herd.wait_healthy(90)
         last.start()
         system.wait_until(pid.exists, 60, "the method runs")
