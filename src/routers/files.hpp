@@ -35,7 +35,7 @@ bool is_lag(const std::string& text);
 struct PgbouncerTargets {
   model::HostPort primary;
   std::vector<model::HostPort> standbys;  // for reading; none: the primary
-  // It changes with what the primary reports at a login. PgBouncer remembers that until a database's line changes.
+  // It changes with what the primary reports at a login. PgBouncer remembers that until it is reloaded.
   std::string epoch = {};
 };
 // What it does with each connection to the server.

@@ -31,7 +31,7 @@ class PoolerConsole {
   model::Result<void> tell(const std::string& command);
   model::Result<PoolerState> state();
   bool is_paused(const PoolerState& state);
-  // Waits a moment for its logins at the server. PgBouncer 1.18 takes one that RECONNECT or RELOAD ends for a failed
+  // Waits a moment for its logins at the server. PgBouncer takes one that RECONNECT or RELOAD ends for a failed
   // one, and turns the waiting clients away.
   model::Result<void> await_logins();
 

@@ -77,7 +77,7 @@ std::int64_t most_with_pools(const PoolerDuties& duties) {
 }
 
 // With its leading blank.
-std::string connect_query(const PoolerDuties& duties, const std::string& epoch) {
+std::string connect_query(const PoolerDuties& duties) {
   std::vector<std::string> statements;
   if (duties.resets_transactions) {  // for preload/pool_guard.c
     statements.push_back("SET matriarch.transaction_pool = " +
@@ -86,13 +86,19 @@ std::string connect_query(const PoolerDuties& duties, const std::string& epoch) 
                                        duties.tracked_parameters));
   }
   if (duties.server_connections > 0) statements.push_back(fmt::format(kKeepsReserve, most_with_pools(duties)));
-  if (!epoch.empty()) statements.push_back(fmt::format("/* {} */", epoch));
   return statements.empty() ? "" : " connect_query=" + single_quoted(fmt::format("{}", fmt::join(statements, "; ")));
+}
+
+// With the first line each reload changes the database, as any reload does before 1.24. PgBouncer then forgets the
+// settings that it reports to new clients, and ends its logins at the server. 1.24 would otherwise free the TLS
+// settings of a handshake that is under way, and crash (its sbuf.c, sbuf_tls_setup).
+std::string database_lines(std::string_view name, const std::string& target) {
+  return fmt::format("{0} = port=1\n{0} = {1}\n", name, target);
 }
 
 std::string pool_settings(const PgbouncerOptions& options) {
   std::string lines = fmt::format("pool_mode = {}\n", to_text(options.pool));
-  // Before 1.24 each reload counts as a change of the server, and must not end sessions.
+  // Each reload counts as a change of the server, and must not end sessions.
   lines += options.pool == model::PoolMode::kSession ? "server_fast_close = 0\n" : "server_fast_close = 1\n";
   if (options.duties.has_sessions) lines += fmt::format("{}{}", kUsedOnce, kResetOfSession);
   if (options.duties.resets_transactions) lines += "server_reset_query_always = 1\n";
@@ -174,34 +180,34 @@ bool is_pgbouncer_name(std::string_view name) {
 }
 
 std::string pgbouncer_file(const std::string& scope, const PgbouncerTargets& targets, const PgbouncerOptions& options) {
-  const std::string duties = connect_query(options.duties, targets.epoch);
-  const std::string primary = target_of({targets.primary}) + duties;
-  const std::string bare = target_of({targets.primary}) + connect_query({}, targets.epoch);
+  const std::string duties = connect_query(options.duties), bare = target_of({targets.primary});
+  const std::string primary = bare + duties;
   const std::string reading = targets.standbys.empty() ? primary : target_of(targets.standbys) + duties;
-  std::string databases = options.databases.empty() ? fmt::format("* = {}\n", primary) : "";
+  std::string databases = options.databases.empty() ? database_lines("*", primary) : "";
   for (const auto& name : options.databases) {
-    databases += fmt::format("{} = {} dbname={}\n", name, primary, name);
-    databases += fmt::format("{}_ro = {} dbname={}\n", name, reading, name);
+    databases += database_lines(name, fmt::format("{} dbname={}", primary, name));
+    databases += database_lines(name + "_ro", fmt::format("{} dbname={}", reading, name));
   }
   // A pause must hold the router agent's session too, and not wait for it. In a session pool each transaction would
   // need a new server connection, so there the agent keeps one for some seconds (pooler_users.cpp).
   if (options.reads_users) {
-    databases += fmt::format("{} = {} pool_mode={}\n", model::kPoolers, bare,
-                             options.duties.has_sessions ? "session" : "transaction");
+    databases += database_lines(model::kPoolers,
+                                bare + (options.duties.has_sessions ? " pool_mode=session" : " pool_mode=transaction"));
   }
   std::string settings = pool_settings(options) + pgbouncer_tls(options.ca_file);
   settings +=
       options.listen.empty() ? "listen_addr = *\n" : fmt::format("listen_addr = {}\n", fmt::join(options.listen, ","));
   if (!options.auth_database.empty()) {
-    databases += fmt::format("{} = {} dbname={}\n", kLoginsDatabase, bare, options.auth_database);
+    databases += database_lines(kLoginsDatabase, fmt::format("{} dbname={}", bare, options.auth_database));
     settings += fmt::format("auth_dbname = {}\n", kLoginsDatabase);
   }
   return fmt::format(
       "; PostgreSQL cluster {}, by `matriarch generate pgbouncer`.\n"
       "; This names the primary of the moment: --output FILE --follow --reload COMMAND keeps it true. For settings of\n"
       "; your own make a file with the section [pgbouncer], in it first `%include` and this file, then the settings.\n"
-      "[databases]\n{}{}{}listen_port = {}\n",
-      model::on_one_line(scope), databases, kPgbouncerSettings, settings, options.port);
+      "; Each database has two lines, and the second counts: so each reload renews its server connections.\n"
+      "; The primary: {}\n[databases]\n{}{}{}listen_port = {}\n",
+      model::on_one_line(scope), targets.epoch, databases, kPgbouncerSettings, settings, options.port);
 }
 
 // Every line that admits says md5, for the reason given at kPgbouncerSettings. So the users whom a scram-sha-256 line

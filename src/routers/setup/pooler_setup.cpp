@@ -22,7 +22,7 @@ namespace json = boost::json;
 using model::PoolMode;
 using model::text_at;
 
-// DROP DATABASE waits 5 s for other sessions, and idle ones take the room of other pools. Before 1.24 each reload, as
+// DROP DATABASE waits 5 s for other sessions, and idle ones take the room of other pools. Each reload, as
 // for a new user, replaces the connections to the server: no session is to end with that. After a restart all clients
 // come at once, and those beyond the backlog would wait for TCP to try again.
 constexpr std::string_view kPoolerFile =

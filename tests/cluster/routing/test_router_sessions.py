@@ -1,10 +1,13 @@
 """Sessions through the generated routers: with servers that demand TLS, with peers that pause, and with a host that is lost."""
 import io
 import os
+import random
 import select
 import shutil
+import signal
 import time
-from contextlib import closing
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, suppress
 
 import psycopg2
 import psycopg2.extras
@@ -14,6 +17,7 @@ from herd.cluster import Herd
 from herd.marks import needs_root
 from herd.node import PASSWORDS
 from herd.routers import Haproxy, Pgbouncer, Pgpool
+from herd.sql import in_session
 
 PAUSE_S = 12  # longer than any time-out that would be of use in a failover
 
@@ -50,6 +54,25 @@ def test_poolers_reach_servers_that_demand_tls(herd, router, verifies):
         cursor = session.cursor()
         cursor.execute("SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()")
         assert cursor.fetchall() == [(True,)]
+
+
+def test_pgbouncer_survives_reloads_during_handshakes_with_the_server(herd):
+    """Each client of a session pool makes one. 1.24 frees the TLS settings at a reload."""
+    way = Pgbouncer(herd)
+    way.options = ("--ca-file", str(herd.work / "authority.crt"))
+
+    def come_and_go():
+        for _ in range(60):
+            with suppress(psycopg2.OperationalError):  # a reload has ended its login
+                in_session(psycopg2.connect(way.dsn(), connect_timeout=20), "SELECT 1")
+            time.sleep(0.03)
+    with way, ThreadPoolExecutor(1) as thread:
+        clients = thread.submit(come_and_go)
+        while not clients.done():
+            way.main.send_signal(signal.SIGHUP)
+            time.sleep(random.uniform(0, 0.1))
+        clients.result()
+        assert way.main.poll() is None
 
 
 @pytest.mark.long

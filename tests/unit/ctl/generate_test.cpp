@@ -112,9 +112,10 @@ TEST_F(Generate, AnAddressThatIsNoneIsLeftOut) {
 }
 
 TEST_F(Generate, PgbouncerGoesToWhoeverTakesWrites) {
-  EXPECT_THAT(made({"pgbouncer"}), HasSubstr("[databases]\n* = host=192.0.2.11 port=5432\n"));
+  EXPECT_THAT(made({"pgbouncer"}), HasSubstr("[databases]\n* = port=1\n* = host=192.0.2.11 port=5432\n"));
   EXPECT_THAT(made({"pgbouncer", "--database", "app"}),
-              HasSubstr("app = host=192.0.2.11 port=5432 dbname=app\napp_ro = host=192.0.2.12 port=5432 dbname=app\n"));
+              HasSubstr("app = host=192.0.2.11 port=5432 dbname=app\napp_ro = port=1\n"
+                        "app_ro = host=192.0.2.12 port=5432 dbname=app\n"));
   EXPECT_THAT(refused({"pgbouncer", "--database", "a b"}), HasSubstr("PgBouncer has no way to write 'a b'"));
   for (const unsigned status : {200U, 503U}) {  // everybody leads, or nobody does
     desk.answer = [=](const Call&) { return net::HttpResponse{.status = status}; };
