@@ -53,7 +53,7 @@ def test_a_stored_one_is_named_and_a_power_cut_does_no_harm(herd):
     herd.do("edit-config", "--force", "-p", "work_mem=6MB")  # an older mistake blocks no other change
     node.kill_everything()
     node.start()
-    system.wait_until(lambda: node.get("/primary")[0] == 200, 90, node.tail)
+    system.wait_until(lambda: node.status().get("state") == "running" and node.status()["role"] == "primary", 90, node.tail)
     assert node.query("SHOW ssl") == [("on",)]
     system.wait_until(lambda: "ssl_ciphers is not applied" in refusal(herd), 30, "status still names it")
     herd.do("edit-config", "--force", "-p", "ssl_ciphers=null")

@@ -59,7 +59,7 @@ def test_every_planned_change_of_the_primary_names_unlogged_tables(build):
         primary, named = cluster.leader(), "SET LOGGED: public.staging in postgres"
         cluster.write("CREATE UNLOGGED TABLE staging AS SELECT 1 AS one")
         assert named not in cluster.says("restart", "--dry-run")
-        for words in (["drain"], ["failover", "--candidate", cluster.candidate().name], ["demote-cluster", "--host", "127.0.0.1", "--port", cluster.ports.take()]):
+        for words in (["drain"], ["failover", "--candidate", cluster.candidate().name], ["demote-cluster", "--restore-command", "false"]):
             assert named in cluster.says(*words, "--dry-run", node=primary), words
         assert named in cluster.says("drain", node=primary)
 
