@@ -95,7 +95,8 @@ def test_check_names_every_obstacle_and_nothing_is_changed(build):
 
         source.ask("""CREATE TABLE helper (id int PRIMARY KEY); CREATE FUNCTION fits(int) RETURNS bool LANGUAGE plpgsql AS 'BEGIN PERFORM FROM helper;
                       RETURN true; END'; ALTER TABLE counter ADD CHECK (fits(n)); CREATE TABLE documents (body json)""", user="app")
-        said = refusal()
+        assert "could become superusers: public.fits(integer)" in refusal()
+        said = refusal(*target.naming(source), "--trust-functions-of", "app")
         assert "ALTER FUNCTION public.fits(integer) SET search_path" in said and "public.documents needs a primary key" in said
 
         source.ask("""SELECT lo_create(0); CREATE TABLE of_another (id int PRIMARY KEY); ALTER TABLE orders ENABLE ALWAYS TRIGGER audit;
