@@ -2,7 +2,7 @@
 import signal
 
 import pytest
-from herd import system
+from herd import disk, system
 from herd.etcd import EtcdHerd
 
 # Its child has a session of its own, no parent and no environment, and ignores SIGTERM.
@@ -42,3 +42,22 @@ def test_its_descendants_have_ended_before_the_next_copy(build, end):
             if "sleep" in system.command_line(writer):
                 system.send([writer], signal.SIGKILL)
         herd.wait_healthy(90)
+
+
+@pytest.mark.skipif(not disk.is_possible(), reason="needs root and loop devices")
+def test_a_descendant_that_survives_the_kill_is_named_and_awaited(build):
+    with EtcdHerd(build, servers=1, size=2, dynamic={"synchronous_mode": False, "ttl": 10, "retry_timeout": 3}, bare=True) as herd:
+        first, last = herd.nodes
+        first.start()
+        herd.wait_healthy(90)
+        system.check("truncate", "-s", "16M", herd.work / "image")
+        with disk.file_system(herd.work / "image", herd.work / "slow") as slow:
+            method = last.directory / "restore"
+            method.write_text(f"#!/bin/sh\nsetsid touch {system.owned_directory(slow / 'own')}/file &\nsleep 1\nexit 1\n")
+            method.chmod(0o755)
+            last.extra = {"postgresql": {"create_replica_methods": ["nightly", "basebackup"], "nightly": {"command": str(method), "no_params": True}}}
+            with disk.hanging(slow):  # no signal ends a wait for a frozen file system
+                last.start()
+                system.wait_until(lambda: "touch (pid" in herd.ctl("status").stdout, 60, lambda: herd.ctl("status").stdout)
+                assert not (last.data / "PG_VERSION").exists()
+            herd.wait_healthy(90)
