@@ -88,8 +88,6 @@ DriverNeeds needs_of(const SqlClient& client, const WayIn& way) {
          "tcp_user_timeout also ends a large COPY or batch that is blocked for 2 s. Strings for a router or the "
          "follower of `route` have no such limit");
   }
-  if (!way.router && is_for(Use::kApp))
-    note("cuts_blocked_batch", "This string ends a large COPY that is blocked for 2 s. For those, take --for bulk");
   if (is_for(Use::kAsyncpg) && way.kind == WayIn::kMembers && way.wanted != WantedServer::kAny)
     note("driver_version", "asyncpg finds a member by its role from version 0.29 on. An earlier one needs a router");
   if (is_for(Use::kPsycopg) && way.addresses.size() > 1) {

@@ -161,13 +161,7 @@ std::pair<std::string, routers::DriverNeeds> dsn_for_client(const DsnRequest& re
   client.authority =
       names_copy ? fmt::format("/etc/matriarch/{}-authority.crt", cluster) : request.ca_file.value_or("");
   routers::DriverNeeds needs = routers::needs_of(client, way);
-  if (client.may_lack_authority) {
-    needs.notes.push_back(
-        {"authority", client.use == routers::Use::kJdbc
-                          ? "To verify the server too, name its CA certificate with --ca-file"
-                          : fmt::format("The client verifies the server only if it has a copy of a node's {} as {}",
-                                        host::Files(cluster).authority, client.authority)});
-  } else if (names_copy) {
+  if (names_copy && !client.may_lack_authority) {
     needs.notes.push_back({"authority", fmt::format("The client needs a readable copy of a node's {} as {}. --ca-file "
                                                     "names another place",
                                                     host::Files(cluster).authority, client.authority)});
