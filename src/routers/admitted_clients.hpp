@@ -8,8 +8,9 @@
 namespace matriarch::routers {
 
 inline constexpr std::string_view kHbaIsUnknown =
-    "pg_hba is not known, so HAProxy would admit no other host. The primary must run this version of "
-    "Matriarch, and have reloaded since pg_hba.conf last changed. Or name the clients with --clients NETWORK";
+    "pg_hba is not known, so HAProxy would admit no other host. The primary must answer this command, run this "
+    "version of Matriarch, and have reloaded since pg_hba.conf last changed. Or name the clients with --clients "
+    "NETWORK";
 
 class AdmittedClients {
  public:

@@ -174,7 +174,8 @@ def test_checks_of_an_api_with_certificates_and_login(build):
         assert made.returncode == 0, made.stderr
         pem.write_text(pem.read_text() + pem.with_suffix(".crt").read_text())
         pem.chmod(0o644)
-        node.extra = {"restapi": {"certfile": str(pem), "cafile": str(pem), "verify_client": "required", "authentication": {"username": "a", "password": "b"}}}
+        node.extra = {"restapi": {"certfile": str(pem), "cafile": str(pem), "verify_client": "required", "authentication": {"username": "a", "password": "b"}},
+                      "ctl": {"certfile": str(pem)}}  # `generate` asks the primary for its pg_hba
         node.start()
         way = Haproxy(cluster, "--ca-file", pem, "--cert-file", pem)
         way.source = ["-c", str(node.file)]
@@ -211,7 +212,7 @@ def generated(build, tmp_path, program, *words):
     """The file for a program, of a cluster that exists as a list of members only."""
     members = tmp_path / "members.json"
     members.write_text(json.dumps(MEMBERS))
-    words = words or ("--from", str(members))
+    words = words or ("--from", str(members), *(("--clients", "10.0.0.0/8") if program == "haproxy" else ()))
     done = system.run([str(build / "matriarch"), "generate", program, *words], env=os.environ | {"PATRONI_SCOPE": "shop", "PATRONI_ETCD3_HOSTS": "127.0.0.1:1"})
     assert done.returncode == 0, done.stderr
     file = tmp_path / program
