@@ -24,6 +24,10 @@ constexpr auto kHarmlessKeys = std::to_array<HarmlessKeys>({
      "master_stop_timeout primary_start_timeout primary_stop_timeout synchronous_mode "
      "synchronous_mode_strict synchronous_node_count manage_synchronized_standby_slots "
      "synchronous_cross_site check_timeline max_timelines_history primary_race_backoff failsafe_mode pause"},
+    // A complaint shows what stands in place of one of these sections.
+    {"",
+     "log ctl restapi bootstrap postgresql standby_cluster matriarch embedded raft etcd etcd3 consul zookeeper "
+     "exhibitor"},
     {"slots permanent_slots permanent_replication_slots ignore_slots tags watchdog citus kubernetes "
      "matriarch.kubernetes",
      "**"},
@@ -45,7 +49,7 @@ constexpr auto kHarmlessKeys = std::to_array<HarmlessKeys>({
      "host hosts port url proxy protocol scheme srv discovery_srv srv_domain srv_suffix username cacert cert key "
      "verify use_ssl use_proxies dc consistency checks register_service service_tags service_check_interval "
      "service_check_tls_server_name poll_interval"},
-    {"bootstrap", "method pg_hba initdb"},
+    {"bootstrap", "dcs method pg_hba initdb"},
     {"bootstrap.initdb",
      "encoding locale locale-provider builtin-locale icu-locale icu-rules lc-collate lc-ctype lc-messages lc-monetary "
      "lc-numeric lc-time auth auth-host auth-local waldir wal-segsize text-search-config"},

@@ -28,8 +28,7 @@ TEST(Complaint, SecretsAreMasked) {
   for (const char* path : {"restapi.authentication.password", "embedded.secret", "raft.password", "consul.token", "zookeeper.auth_data.digest",
                            "restapi.keyfile_password", "postgresql.authentication.superuser.sslpassword", "matriarch.users.0",
                            "postgresql.parameters.primary_conninfo", "postgresql.authentication", "postgresql.authentication.superuser"}) {
-    EXPECT_EQ(shown_value(path, json::string("hunter2")).find("hunter2"), path == std::string("postgresql.authentication.superuser") ? 0u : std::string::npos)
-        << path;
+    EXPECT_EQ(shown_value(path, json::string("hunter2")).find("hunter2"), std::string::npos) << path;
   }
   EXPECT_EQ(shown_value("etcd3.password", 12345), "***");
 }
@@ -62,11 +61,11 @@ TEST(Complaint, SecretsInsideOfMappingsAndUrlsAreMasked) {
 }
 
 TEST(Complaint, LongOrOddValuesStayOneShortLine) {
-  EXPECT_EQ(shown_value("a", json::string("x\ny\x1b\xC2\xA0")), "x\\ny\\x1b\\u00a0");
-  EXPECT_LE(shown_value("a", json::string(std::string(10'000, 'x'))).size(), 123u);
+  EXPECT_EQ(shown_value("name", json::string("x\ny\x1b\xC2\xA0")), "x\\ny\\x1b\\u00a0");
+  EXPECT_LE(shown_value("name", json::string(std::string(10'000, 'x'))).size(), 123u);
   std::string wide;
   for (int i = 0; i < 100; ++i) wide += "\xE2\x82\xAC";
-  const std::string shown = shown_value("a", json::string("x" + wide));
+  const std::string shown = shown_value("name", json::string("x" + wide));
   EXPECT_EQ(shown.substr(shown.size() - 6), "\xE2\x82\xAC...") << shown;
 }
 

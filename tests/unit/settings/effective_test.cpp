@@ -411,7 +411,7 @@ TEST(Effective, RestApiAndControl) {
 TEST(Effective, BadRestApi) {
   EXPECT_THAT(told(a_node("restapi: {listen: '8008'}")), HasSubstr("restapi.listen 8008 is not an address with a port"));
   EXPECT_THAT(told(a_node("restapi: {verify_client: mandatory}")), HasSubstr("error: restapi.verify_client mandatory is not known"));
-  EXPECT_THAT(told(a_node("restapi: {allowlist: {a: b}}")), HasSubstr("error: restapi.allowlist {\"a\": \"b\"} is not a list"));
+  EXPECT_THAT(told(a_node("restapi: {allowlist: {a: b}}")), HasSubstr("error: restapi.allowlist {\"a\": \"***\"} is not a list"));
   EXPECT_THAT(told(a_node("restapi: {authentication: {username: u}}")), HasSubstr("error: restapi.authentication.password is not defined."));
   EXPECT_THAT(told(a_node("restapi: text")), HasSubstr("error: restapi text is not a dictionary"));
   EXPECT_THAT(told(a_node("restapi: {verify_client: required}")), HasSubstr("has no effect without restapi.certfile"));

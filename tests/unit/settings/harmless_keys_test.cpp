@@ -30,6 +30,7 @@ TEST(HarmlessKeys, AreAllButSecretsCommandsAndSectionsWithTheUsersOwnKeys) {
                                                                        "log.static_fields",
                                                                        "matriarch.users",
                                                                        "matriarch.values",
+                                                                       "postgresql.authentication",
                                                                        "postgresql.basebackup",
                                                                        "postgresql.parameters",
                                                                        "postgresql.parameters_primary",
@@ -46,7 +47,7 @@ TEST(HarmlessKeys, AreAllButSecretsCommandsAndSectionsWithTheUsersOwnKeys) {
                                                                        "postgresql.superuser",
                                                                        "restapi.http_extra_headers",
                                                                        "restapi.https_extra_headers",
-                                                                       "standby_cluster",
+
                                                                        "zookeeper.auth_data",
                                                                        "zookeeper.set_acls"}));
 }

@@ -17,19 +17,19 @@ boost::json::object mapping_from(std::string_view yaml) {
 }
 
 TEST(ConfigHistory, ShowsTheLineThatChangedInALongList) {
-  const std::string head = "{pg_hba: [" + std::string(200, 'x');
-  const auto changes = what_changed(mapping_from(head + ", last]}"),
-                                    mapping_from(head + ", host shop ldap ldapbindpasswd=Sesame42, last]}"));
-  const std::string text(changes.at("pg_hba").as_string());
+  const std::string head = "{postgresql: {pg_hba: [" + std::string(200, 'x');
+  const auto changes = what_changed(mapping_from(head + ", last]}}"),
+                                    mapping_from(head + ", host shop ldap ldapbindpasswd=Sesame42, last]}}"));
+  const std::string text(changes.at("postgresql.pg_hba").as_string());
   EXPECT_THAT(text, testing::StartsWith(R"(at item 2: [] -> ["host shop)"));
   EXPECT_THAT(text, testing::Not(testing::HasSubstr("Sesame42")));
 }
 
 TEST(ConfigHistory, OnlyWhatDiffersIsNamedAtAnyDepth) {
-  const auto before = boost::json::parse(R"({"a": {"same": {"x": 1}, "b": {"c": 1, "d": 2}}, "gone": {"e": 3}})");
-  const auto after = boost::json::parse(R"({"a": {"same": {"x": 1}, "b": {"c": 1, "d": 4, "new": 5}}, "gone": 6})");
+  const auto before = boost::json::parse(R"({"tags": {"same": {"x": 1}, "b": {"c": 1, "d": 2}}, "slots": {"e": 3}})");
+  const auto after = boost::json::parse(R"({"tags": {"same": {"x": 1}, "b": {"c": 1, "d": 4, "new": 5}}, "slots": 6})");
   EXPECT_EQ(boost::json::serialize(what_changed(before.as_object(), after.as_object())),
-            R"x({"a.b.d":"2 -> 4","a.b.new":"(none) -> 5","gone":"(none) -> 6","gone.e":"3 -> (none)"})x");
+            R"x({"slots":"(none) -> 6","slots.e":"3 -> (none)","tags.b.d":"2 -> 4","tags.b.new":"(none) -> 5"})x");
 }
 
 TEST(ConfigHistory, AnAuthorIsCreditedWithOneVersionOnly) {
