@@ -6,10 +6,10 @@
 namespace matriarch::routers {
 namespace {
 
-// The addresses that the primary admits. A new primary needs a moment to read them.
+// The addresses that the primary admits. One that is just starting needs a moment.
 std::optional<model::HbaLines> hba_of_primary(Client& client, ClusterMonitor& monitor) {
-  for (auto wait = client.waiting(std::chrono::seconds(5), model::Milliseconds(200));
-       wait.again() && monitor.targets(std::nullopt);) {
+  for (auto wait = client.waiting(std::chrono::seconds(5), model::Milliseconds(200)); wait.again();) {
+    if (!monitor.targets(std::nullopt)) continue;
     if (const auto& lines = monitor.proxy_hba()) return lines;
   }
   return std::nullopt;
