@@ -8,10 +8,10 @@
 
 #include <algorithm>
 #include <format>
+#include <fstream>
 #include <sstream>
 
 #include "system/fd.hpp"
-#include "system/file.hpp"
 
 namespace matriarch::system {
 namespace {
@@ -85,7 +85,8 @@ std::string shared_pool_in(std::string_view mountinfo, std::uint64_t mount_id) {
 std::string storage_pool_of(const std::string& path) {
   struct statx status{};
   if (::statx(AT_FDCWD, path.c_str(), 0, STATX_MNT_ID, &status) != 0) return {};
-  const std::string mounts = read_file("/proc/self/mountinfo", 16U << 20U).value_or("");
+  std::string mounts;
+  std::getline(std::ifstream("/proc/self/mountinfo"), mounts, '\0');
   const std::string shared = (status.stx_mask & STATX_MNT_ID) != 0 ? shared_pool_in(mounts, status.stx_mnt_id) : "";
   return shared.empty() ? std::format("device {}:{}", status.stx_dev_major, status.stx_dev_minor) : shared;
 }
