@@ -2,6 +2,8 @@
 
 #include <fcntl.h>
 #include <limits.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -10,7 +12,6 @@
 #include <string_view>
 
 #include "system/file.hpp"
-#include "system/process.hpp"
 
 namespace matriarch::system {
 namespace {
@@ -132,8 +133,8 @@ Traffic traffic_of(pid_t pid) noexcept {
 }
 
 SystemResult<Fd> open_pidfd_of(const ProcessStat& stat) {
-  auto fd = open_pidfd(stat.pid);
-  if (!fd) return fd;
+  Fd fd(static_cast<int>(::syscall(SYS_pidfd_open, stat.pid, 0u)));
+  if (!fd) return failed("open a pidfd of process " + std::to_string(stat.pid));
   // Read after the pidfd was opened: if it is still the same process now, the pidfd can be of no other.
   const auto now = process_stat(stat.pid);
   if (!now || now->start_ticks != stat.start_ticks) {
