@@ -85,7 +85,7 @@ class MockDataDirectory {
     if (result.timed_out) throw Failure("the trial has timed out");
     if (result.success() || fs::exists(data() / "postmaster.opts")) return {};
     // A wrong value is logged first. The FATAL line then only names our file.
-    const std::string first(trim(result.errors.substr(0, result.errors.find('\n'))));
+    std::string first(trim(result.errors.substr(0, result.errors.find('\n'))));
     if (result.reason().contains(own_conf().native())) return first;
     return result.reason().empty() ? result.describe() : result.reason();
   }
