@@ -188,9 +188,9 @@ TEST_F(ApiTest, APrimaryWhoseLeaseRanOutSaysSoWithoutANewSnapshot) {
 
 TEST_F(ApiTest, ServesTheStoresDocuments) {
   situation_.as_replica();
-  situation_.cluster.config = model::ConfigKey{object(R"({"ttl":30,"a":{"z":1,"b":2}})"), true, {}};
+  situation_.cluster.config = model::ConfigKey{object(R"({"ttl":30,"slots":{"z":1,"b":2}})"), true, {}};
   start();
-  EXPECT_EQ(ask("GET", "/config").body, R"({"ttl": 30, "a": {"z": 1, "b": 2}})");
+  EXPECT_EQ(ask("GET", "/config").body, R"({"ttl": 30, "slots": {"z": 1, "b": 2}})");
   EXPECT_THAT(ask("GET", "/cluster").body, HasSubstr(R"("scope": "orders")"));
   EXPECT_EQ(ask("GET", "/history").body, "[]");
   EXPECT_EQ(ask("GET", "/failsafe").status, 502u);
@@ -238,7 +238,7 @@ TEST_F(ApiTest, ASnapshotFromTheMiddleOfAQueryDoesNotReplaceItsAnswer) {
     co_return node;
   };
   start();
-  EXPECT_THAT(ask("GET", "/patroni").body, HasSubstr("pid 4711"));
+  EXPECT_THAT(ask("GET", "/patroni").body, HasSubstr("session 4711"));
 }
 
 // Older positions would make peers believe that this node lacks what it has confirmed since.
