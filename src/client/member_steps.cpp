@@ -2,7 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "client/operations/command_services.hpp"
+#include <random>
+
 #include "client/roles.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
@@ -19,8 +20,9 @@ namespace json = boost::json;
 std::optional<json::object> run_step_on(Client& client, const model::Member& member, std::string_view step,
                                         json::object arguments, model::Milliseconds limit) {
   if (!member.runs_matriarch() || !client.strict()) return std::nullopt;
+  const std::string id = fmt::format("{:08x}{:08x}", std::random_device{}(), std::random_device{}());
   const std::string body =
-      model::write_json(json::object{{"id", random_id()}, {"step", step}, {"arguments", std::move(arguments)}});
+      model::write_json(json::object{{"id", id}, {"step", step}, {"arguments", std::move(arguments)}});
   const auto post = [&](const char* endpoint) {
     return client.call({.api_url = member.api_url,
                         .method = "POST",
