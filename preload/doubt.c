@@ -1,20 +1,30 @@
-// A primary that may have been replaced takes no new sessions. A driver that knows all hosts would find it writable,
-// read old rows there, and wait in its first commit.
+// A primary takes no new sessions of applications while they could read rows there that the cluster does not keep.
 #include "postgres.h"
 
 #include <time.h>
 
+#include "access/xact.h"
 #include "access/xlog.h"
+#include "access/xlog_internal.h"
 #include "doubt.h"
 #include "libpq/auth.h"
 #include "miscadmin.h"
+#include "replication/syncrep.h"
 #include "replication/walsender.h"
+#include "replication/walsender_private.h"
 #include "utils/acl.h"
+#if PG_VERSION_NUM >= 150000
+#include "access/xlogrecovery.h"
+#else
+#define GetWALInsertionTimeLine() ThisTimeLineID
+#endif
 
 static ClientAuthentication_hook_type next_authentication;
 static char note_of_agent[MAXPGPATH];
 
-// The note is "null", or the end of the lease in milliseconds of CLOCK_BOOTTIME: so that of a dead agent runs out.
+// A driver that knows all hosts would find a replaced primary writable, read old rows there, and wait in its first
+// commit. The note is "null", or the end of the lease in milliseconds of CLOCK_BOOTTIME: so that of a dead agent runs
+// out.
 static bool may_be_replaced(void) {
   FILE* const note = fopen(note_of_agent, "re");
   char text[24] = "";
@@ -27,15 +37,39 @@ static bool may_be_replaced(void) {
   return strtoll(text, NULL, 10) > (long long)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
+// Only shared memory hides a commit that waits for a standby, so crash recovery makes it visible. A failover would
+// take it back until the synchronous standbys have the recovered WAL. The agent judges a promotion itself.
+static bool shows_unreplicated_commits(void) {
+  enum { kLongestWaitSeconds = 15 };  // in strict mode, synchronous_standby_names stays set without any standby
+  TimeLineID recovered_timeline = 0;
+  const XLogRecPtr recovered = GetXLogReplayRecPtr(&recovered_timeline);
+  XLogRecPtr switched = InvalidXLogRecPtr;
+  pg_time_t switched_at = 0;
+
+  if (!SyncRepRequested() || SyncRepStandbyNames[0] == '\0' || recovered_timeline != GetWALInsertionTimeLine() ||
+      WalSndCtl->lsn[SYNC_REP_WAIT_FLUSH] >= recovered)
+    return false;
+  switched_at = GetLastSegSwitchData(&switched);  // the end of recovery, until the next WAL segment begins
+  return switched / wal_segment_size == recovered / wal_segment_size && time(NULL) < switched_at + kLongestWaitSeconds;
+}
+
+static bool is_superuser(const Port* port) {
+  return superuser_arg(get_role_oid(port->user_name, true));
+}
+
 // Standbys that come back end the doubt, and the agent and operators are superusers. After this SQLSTATE, libpq from
 // version 14 on tries its next host.
 static void after_authentication(Port* port, int status) {
   if (next_authentication != NULL) next_authentication(port, status);
-  if (status != STATUS_OK || (am_walsender && !am_db_walsender) || RecoveryInProgress() || !may_be_replaced()) return;
-  if (superuser_arg(get_role_oid(port->user_name, true))) return;
-  ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-                  errmsg("this server is cut off from its cluster, and another may be the primary now"),
-                  errhint("Connect to another member, or try again in a few seconds.")));
+  if (status != STATUS_OK || (am_walsender && !am_db_walsender) || RecoveryInProgress()) return;
+  if (may_be_replaced() && !is_superuser(port))
+    ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+                    errmsg("this server is cut off from its cluster, and another may be the primary now"),
+                    errhint("Connect to another member, or try again in a few seconds.")));
+  if (shows_unreplicated_commits() && !is_superuser(port))
+    ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+                    errmsg("this server has recovered from a crash, and is waiting for its synchronous standby"),
+                    errhint("Try again in a few seconds.")));
 }
 
 void refuse_logins_in_doubt(void) {

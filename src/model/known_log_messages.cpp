@@ -205,6 +205,7 @@ constexpr auto kKnownMessages = std::to_array<std::string_view>({
     "role ",
     "Check free disk space.",
     "this server is cut off from its cluster, and another may be the primary now",
+    "this server has recovered from a crash, and is waiting for its synchronous standby",
 });
 
 constexpr std::string_view kWordsAmongFigures =
