@@ -1,7 +1,9 @@
 #include "postgres/configuration/parameter_trial.hpp"
 
 #include <fmt/format.h>
+#include <climits>
 
+#include <unistd.h>
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -42,6 +44,15 @@ bool is_tried(std::string_view name) {
   return !std::ranges::contains(kOfAgent, name) && !model::is_recovery_guc(name);
 }
 
+// Empty if this user can create files in `directory`, or can create it. `most_missing`: how many of its parts.
+std::string why_not_writable(const fs::path& directory, int most_missing) {
+  fs::path existing = directory;
+  for (; most_missing > 0 && !system::exists(existing) && existing.has_relative_path(); --most_missing)
+    existing = existing.parent_path();
+  if (::access((existing / ".").c_str(), W_OK | X_OK) == 0) return {};
+  return system::failed("could not write into", directory.native()).error().message();
+}
+
 // A directory that a postmaster takes for the data directory, until it needs WAL.
 class MockDataDirectory {
  public:
@@ -79,15 +90,15 @@ class MockDataDirectory {
     const fs::path base = paths_.custom_conf.empty() ? paths_.base_conf() : paths_.custom_conf;
     const PostgresqlConf conf{.include = fs::absolute(paths_.config_directory / base), .parameters = values};
     model::must(system::write_atomically(own_conf(), render(conf)));
-    fs::remove(data() / "postmaster.opts");
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - std::chrono::steady_clock::now());
-    const auto result = model::must(system::run(command_for(values), left));
-    if (result.timed_out) throw Failure("the trial has timed out");
-    if (result.success() || fs::exists(data() / "postmaster.opts")) return {};
-    // A wrong value is logged first. The FATAL line then only names our file.
-    std::string first(trim(result.errors.substr(0, result.errors.find('\n'))));
-    if (result.reason().contains(own_conf().native())) return first;
-    return result.reason().empty() ? result.describe() : result.reason();
+    const auto touches = [&](std::initializer_list<const char*> names) {
+      return std::ranges::any_of(names, [&](const char* name) { return changes.contains(name); });
+    };
+    std::string why = why_start_fails(command_for(values));
+    if (why.empty() && touches({"session_preload_libraries", "local_preload_libraries", "dynamic_library_path"}))
+      why = why_sessions_fail(values);
+    if (why.empty() && touches({"logging_collector", "log_directory", "log_filename"})) why = why_log_fails();
+    if (why.empty() && touches({"unix_socket_directories"})) why = why_sockets_fail();
+    return why;
   }
 
   ParameterChanges undo(const ParameterChanges& changes) const {
@@ -101,6 +112,74 @@ class MockDataDirectory {
  private:
   fs::path data() const { return top_ / "pgsql_tmp.data"; }  // no link has such a name
   fs::path own_conf() const { return top_ / "pgsql_tmp.conf"; }
+
+  system::CommandResult run(const system::Command& command) const {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - std::chrono::steady_clock::now());
+    auto result = model::must(system::run(command, left));
+    if (result.timed_out) throw Failure("the trial has timed out");
+    return result;
+  }
+
+  std::string why_start_fails(const system::Command& command) const {
+    fs::remove(data() / "postmaster.opts");
+    const auto result = run(command);
+    if (result.success() || fs::exists(data() / "postmaster.opts")) return {};
+    // A wrong value is logged first. The FATAL line then only names our file.
+    std::string first(trim(result.errors.substr(0, result.errors.find('\n'))));
+    if (result.reason().contains(own_conf().native())) return first;
+    return result.reason().empty() ? result.describe() : result.reason();
+  }
+
+  // As the real server would have it, also from an included file.
+  std::string setting(const std::string& name) const {
+    const auto result = run({.argv = {program_, "-D", data(), "-C", name, "--config_file=" + own_conf().native(),
+                                      "--data_directory=" + data().native()}});
+    if (!result.success()) throw Failure(fmt::format("could not ask for {}: {}", name, result.describe()));
+    return std::string(trim(result.output));
+  }
+
+  // With a library that no session can load, the server starts and refuses every login, also the agent's.
+  std::string why_sessions_fail(const ParameterValues& values) const {
+    std::vector<std::string> libraries;
+    for (const std::string name :
+         {"shared_preload_libraries", "session_preload_libraries", "local_preload_libraries"}) {
+      const std::string list = setting(name);
+      for (const std::string_view entry : split(list, ',')) {
+        std::string library(trim(entry));
+        std::erase(library, '"');
+        if (library.empty()) continue;
+        const bool is_plugin = name == "local_preload_libraries" && !library.contains('/');
+        libraries.push_back(fmt::format("\"{}{}\"", is_plugin ? "$libdir/plugins/" : "", library));
+      }
+    }
+    system::Command command = command_for(values);
+    command.argv.push_back(fmt::format("--shared_preload_libraries={}", fmt::join(libraries, ",")));
+    const std::string why = why_start_fails(command);
+    return why.empty() ? why : "every new session would fail: " + why;
+  }
+
+  // The trial itself has no log files and none of the server's sockets. PostgreSQL creates log_directory, but not its
+  // parent.
+  std::string why_log_fails() const {
+    if (setting("logging_collector") != "on") return {};
+    const fs::path directory = fs::path(paths_.data_directory) / setting("log_directory") / "";
+    const fs::path below = fs::path(setting("log_filename")).parent_path();
+    if (below.native().contains('%')) return {};
+    return below.empty() ? why_not_writable(directory.parent_path(), 1) : why_not_writable(directory / below, 0);
+  }
+
+  // The agent creates these directories.
+  std::string why_sockets_fail() const {
+    const std::string list = setting("unix_socket_directories");
+    for (const std::string_view entry : split(list, ',')) {
+      std::string directory(trim(entry));
+      std::erase(directory, '"');
+      if (directory.empty() || directory.starts_with('@')) continue;
+      if (std::string why = why_not_writable(fs::path(paths_.data_directory) / directory, INT_MAX); !why.empty())
+        return why;
+    }
+    return {};
+  }
 
   // From version 15 on, -C with a computed parameter ends the postmaster before it takes shared memory. An older one
   // writes postmaster.opts when all has worked so far, and then ends for lack of pg_hba.conf.
@@ -141,8 +220,8 @@ void require_start_without_change(const MockDataDirectory& trial) {
     throw Failure("the trial also fails without the change: " + why);
 }
 
-// The one change without which the server starts, or else all of them. Backwards, so that ssl_ciphers is blamed before
-// ssl.
+// The one change without which the server starts. Backwards, so that ssl_ciphers is blamed before ssl. If there are
+// several, the others are added one by one; twice, because ssl works only after ssl_cert_file.
 ParameterChanges find_culprits(const MockDataDirectory& trial, const ParameterChanges& changes) {
   constexpr std::size_t kMostSearched = 20;
   if (changes.size() == 1 || changes.size() > kMostSearched) return changes;
@@ -151,7 +230,15 @@ ParameterChanges find_culprits(const MockDataDirectory& trial, const ParameterCh
     others.erase(change.first);
     if (trial.why_it_fails(others).empty()) return {change};
   }
-  return changes;
+  ParameterChanges harmless, culprits = changes;
+  const auto is_harmless = [&](const auto& change) {
+    harmless.insert(change);
+    if (trial.why_it_fails(harmless).empty()) return true;
+    harmless.erase(change.first);
+    return false;
+  };
+  if (std::erase_if(culprits, is_harmless) > 0) std::erase_if(culprits, is_harmless);
+  return culprits;
 }
 
 }  // namespace
@@ -199,7 +286,9 @@ model::Result<RejectedParameters> try_parameters(const std::string& program, int
     rejected.reason = trial.why_it_fails(changes);
     if (rejected.reason.empty()) return;
     require_start_without_change(trial);
-    rejected.undo = trial.undo(find_culprits(trial, changes));
+    // Under load the search may time out. The changes are known to fail all the same.
+    rejected.undo = trial.undo(changes);
+    (void)model::failure_of([&] { rejected.undo = trial.undo(find_culprits(trial, changes)); });
   });
   if (!tried) return std::unexpected(tried.error());
   return rejected;

@@ -16,8 +16,10 @@ TLS_13_SUITE = "TLS_AES_256_GCM_SHA384"  # ssl_ciphers is for earlier versions o
 def herd(build):
     """One node with TLS, whose key has a path relative to the data directory."""
     with Herd(build, size=1, bare=True) as herd:
-        herd.start(90)
         [node] = herd.nodes
+        herd.dynamic["postgresql"]["parameters"] = node.settings()["postgresql"]["parameters"]
+        node.extra["postgresql"] = {"parameters": {}}  # its own would win over the shared ones
+        herd.start(90)
         key = shutil.copy(Authority(herd.work).issue("server"), node.data / "server.pem")
         os.chown(key, node.data.stat().st_uid, -1)
         os.chmod(key, 0o600)
@@ -37,12 +39,30 @@ def refusal(herd):
 
 @pytest.mark.parametrize("name, value, reason", [
     ("ssl_ciphers", TLS_13_SUITE, "cipher list"), ("ssl_cert_file", "absent.pem", "absent.pem"), ("shared_preload_libraries", "absent", "absent"),
-    ("lc_monetary", "xx_XX.UTF-8", "xx_XX"), ("superuser_reserved_connections", "500", "max_connections")])
+    ("lc_monetary", "xx_XX.UTF-8", "xx_XX"), ("superuser_reserved_connections", "500", "max_connections"),
+    ("session_preload_libraries", "auto_explain absent", "every new session"), ("local_preload_libraries", "auto_explain", "plugins/auto_explain"),
+    ("unix_socket_directories", "/etc/matriarch-sockets", "/etc/matriarch-sockets")])
 def test_edit_config_refuses_it(herd, name, value, reason):
     before = herd.do("show-config")
     said = herd.says("edit-config", "--force", "--quiet", "-p", f"{name}={value}", "-p", "work_mem=7MB", code=1)
     assert f"would not start with the new value of {name}: " in said and reason in said
     assert herd.do("show-config") == before
+
+
+def test_the_directory_of_the_log_must_be_writable(herd):
+    said = herd.says("edit-config", "--force", "--quiet", "-p", "logging_collector=on", "-p", "log_directory=/var/log/absent", code=1)
+    assert "/var/log/absent" in said
+    herd.do("edit-config", "--force", "-p", "logging_collector=on", "-p", "log_directory=new", "-p", "session_preload_libraries=auto_explain")
+    herd.do("edit-config", "--force", "-p", "logging_collector=null", "-p", "log_directory=null", "-p", "session_preload_libraries=null")
+
+
+def test_two_wrong_ones_do_not_hold_back_a_third(herd):
+    [node] = herd.nodes
+    patch(node, ssl_ciphers=TLS_13_SUITE, session_preload_libraries="absent", work_mem="3MB")
+    system.wait_until(lambda: "ssl_ciphers" in refusal(herd) and "session_preload_libraries" in refusal(herd), 30, "status names both")
+    assert node.query("SHOW work_mem") == [("3MB",)]
+    patch(node, ssl_ciphers=None, session_preload_libraries=None)
+    system.wait_until(lambda: not refusal(herd), 30, "it is fixed")
 
 
 def test_a_stored_one_is_named_and_a_power_cut_does_no_harm(herd):
