@@ -1,5 +1,6 @@
 """An import admits no client that the source rejects, and makes no role a superuser (docs/reference/import.md)."""
 import contextlib
+import json
 
 import psycopg2
 import pytest
@@ -85,6 +86,22 @@ def test_the_sources_pg_hba_comes_along_and_no_cutover_widens_it(build):
         system.wait_until(lambda: target.ask("SELECT 1 FROM pg_hba_file_rules WHERE address = '10.2.0.0'"), 20, "the line")
         assert "the source would admit" in target.refuses("import", "back", "--force")
         target.do("import", "back", "--force", "--keep-hba")
+
+
+def test_the_copied_pg_hba_does_not_defeat_a_router(build):
+    def enter(program):
+        entry = {"program": program, "host": "10.9.0.1", "port": 6432, "edition": 4, "sources": {node.name: "10.9.0.1" for node in target.nodes}}
+        target.do("edit-config", "--force", "-s", f"matriarch.routers.{program}={json.dumps(entry)}")
+
+    with sides(build, size=1, shares_hba=True) as (source, target):
+        put_first(source, "host all app 10.1.0.0/16 reject")
+        enter("pgbouncer")
+        enter("haproxy")
+        start(source, target)
+        assert target.ask("SELECT 1 FROM pg_hba_file_rules WHERE address = '10.9.0.1' AND database = '{matriarch_pgbouncer}'")
+        assert "HAProxy at 10.9.0.1:6432 would admit" in target.refuses("import", "cut", "--force") and is_open(source.port)
+        target.do("edit-config", "--force", "-s", "matriarch.routers.haproxy=null")
+        target.do("import", "cut", "--force")
 
 
 def test_start_asks_about_what_it_cannot_know_or_limit(build):

@@ -1,5 +1,6 @@
 #include "operations/steps/import/client_access.hpp"
 
+#include "model/router_access.hpp"
 #include "model/secrets.hpp"
 #include "operations/steps/access_file.hpp"
 #include "operations/steps/import/hba_comparison.hpp"
@@ -85,6 +86,18 @@ Words own_remote_roles(const Node& node) {
   return roles;
 }
 
+// The routers as this member's server sees them.
+std::vector<std::pair<model::Router, model::RouterAccess>> routers_of(const Node& node) {
+  const model::PostgresSettings& own = node.settings.postgresql;
+  std::set<std::string> members{own.replication.username, own.rewind.value_or(own.replication).username};
+  members.erase(own.superuser.username);
+  const bool has_tls = own.parameters.contains("ssl_cert_file");
+  std::vector<std::pair<model::Router, model::RouterAccess>> routers;
+  for (const model::Router& router : model::routers_in(node.dynamic))
+    routers.emplace_back(router, model::RouterAccess(router, node.settings.name.text, has_tls, members));
+  return routers;
+}
+
 // Local connections count only between two clusters, which may share their hosts.
 HbaRules not_compared(const Sides& sides) {
   const auto quoted = [](Words roles) {
@@ -92,6 +105,7 @@ HbaRules not_compared(const Sides& sides) {
     return joined(roles, ",");
   };
   return model::parse_hba({fmt::format("host all,replication {} all reject", quoted(own_remote_roles(sides.node))),
+                           fmt::format("host {0} +{0} all reject", model::kPoolers),
                            fmt::format("local all,replication {} reject",
                                        sides.order.is_cluster ? quoted(roles_of_members(sides.node)) : "all")});
 }
@@ -99,6 +113,10 @@ HbaRules not_compared(const Sides& sides) {
 // This cluster's lines, as far as they concern the logins that are not compared.
 Words own_lines(const Sides& sides, const Words& hba) {
   Words lines;
+  // A PgBouncer that cannot read the users and rules any more would go by its last ones for ever.
+  for (const auto& [router, access] : routers_of(sides.node)) {
+    if (router.is_pooler() && !has(lines, access.line_for_own_login())) lines.push_back(access.line_for_own_login());
+  }
   for (HbaRule rule : model::parse_hba(hba)) {
     if (rule.type != "local" || sides.order.is_cluster) {
       const bool is_for_all = std::ranges::contains(rule.users, model::HbaWord{.text = "all"});
@@ -155,6 +173,18 @@ Words differences(const Sides& sides, const ServerRules& source, const ServerRul
   return lines;
 }
 
+// The server sees a router's address, and HAProxy sees no user: a line for both can get lost between them.
+Words bypasses_of(const Sides& sides, const Words& hba) {
+  Words lines;
+  if (sides.order.open != Side::kSource) return lines;
+  for (const auto& [router, access] : routers_of(sides.node)) {
+    if (const Words found = access.bypasses(model::parse_hba(hba)); !found.empty())
+      lines.push_back(fmt::format("{} would admit {}, whom pg_hba rejects. Its `route` command names the remedies",
+                                  router.title(), model::first_few(found)));
+  }
+  return lines;
+}
+
 void describe_lines(const Sides& sides, ImportFindings& found) {
   const AccessFiles taken = lines_to_take(sides);
   if (taken.pg_hba.empty()) {
@@ -169,6 +199,8 @@ void describe_lines(const Sides& sides, ImportFindings& found) {
   std::ranges::transform(taken.pg_hba, std::back_inserter(shown), model::without_secrets);
   found.notes.push_back("This cluster takes the source's pg_hba, after lines for its own roles:\n  " +
                         joined(shown, "\n  "));
+  for (const std::string& bypass : bypasses_of(sides, taken.pg_hba))
+    found.notes.push_back("The cutover is refused while " + bypass + ".");
   const int version = Session(sides.login(Side::kTarget)).connection().server_version();
   for (const Words& lines : {taken.pg_hba, taken.pg_hba_replica}) {
     for (const HbaRule& rule : model::parse_hba(lines, version)) {
@@ -220,7 +252,10 @@ AccessFiles lines_to_take(const Sides& sides) {
 Remarks compare_hba(const Sides& sides) {
   const bool is_standby = ask_one(sides.login(Side::kTarget), "SELECT pg_is_in_recovery()") == "t";
   const ServerRules source = is_standby ? rules_of_source_standby(sides) : rules_of(sides, Side::kSource);
-  return {differences(sides, source, rules_of(sides, Side::kTarget))};
+  const ServerRules own = rules_of(sides, Side::kTarget);
+  Words found = differences(sides, source, own);
+  found.append_range(bypasses_of(sides, own.hba));
+  return {found};
 }
 
 std::string stamp_of_hba(Sides& sides) {
