@@ -3,9 +3,12 @@
 #include <fmt/format.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <utf8proc.h>
 
 #include <algorithm>
 #include <charconv>
+#include <cstdlib>
+#include <memory>
 
 #include "node_files/yaml_edit.hpp"
 
@@ -46,6 +49,17 @@ bool scram_verifies(std::string_view verifier, const std::string& password) {
          key == octets_of(verifier.substr(verifier.rfind(':') + 1));
 }
 
+// PostgreSQL normalizes a password before it makes a SCRAM verifier of it (SASLprep), unless it is not valid for that.
+std::string normalized_password(const std::string& password) {
+  const std::vector<utf8proc_uint8_t> bytes(password.begin(), password.end());
+  utf8proc_uint8_t* mapped = nullptr;
+  // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the options are flags
+  const auto options = static_cast<utf8proc_option_t>(UTF8PROC_COMPOSE | UTF8PROC_COMPAT | UTF8PROC_IGNORE);
+  const utf8proc_ssize_t size = utf8proc_map(bytes.data(), std::ssize(bytes), &mapped, options);
+  const std::unique_ptr<utf8proc_uint8_t, decltype(&std::free)> owner(mapped, &std::free);
+  return size > 0 ? std::string(mapped, mapped + size) : password;
+}
+
 std::optional<std::string> with_password(const std::string& yaml, const std::string& section, PasswordEdit edit,
                                          const std::string& password) {
   const std::string present = section + ".password";
@@ -81,8 +95,9 @@ std::string mark_of(const std::string& secret) {
 
 bool verifies(const std::string& verifier, const std::string& user, const std::string& password) {
   constexpr std::string_view kScram = "SCRAM-SHA-256$";
-  if (verifier.starts_with(kScram)) return scram_verifies(std::string_view(verifier).substr(kScram.size()), password);
-  return verifier == "md5" + hex_digest(EVP_md5(), password + user);
+  if (!verifier.starts_with(kScram)) return verifier == "md5" + hex_digest(EVP_md5(), password + user);
+  const std::string keys = verifier.substr(kScram.size()), normalized = normalized_password(password);
+  return scram_verifies(keys, normalized) || (normalized != password && scram_verifies(keys, password));
 }
 
 Result<void> edit_password(const settings::LocalSource& source, const OwnUser& user, PasswordEdit edit,

@@ -1,5 +1,6 @@
 #include "pod/role_passwords.hpp"
 
+#include "model/text.hpp"
 #include "node_files/passwords.hpp"
 #include "postgres/logins/users.hpp"
 
@@ -15,10 +16,22 @@ std::string password_fingerprint(Pod& pod, const std::string& key, const std::st
   return node_files::mark_of(fmt::format("{}\n{}\n{}", secret, key, password));
 }
 
+// Each Pod keeps a copy on its volume, so that the list outlasts the deletion of the Secret, as the CA does.
+std::string revoked_fingerprints(Pod& pod) {
+  const std::string noted = pod.noted(kRevokedNote), own = read_own(kRevokedNote);
+  std::string all = noted;
+  for (const std::string_view fingerprint : model::split(own, '\n')) {
+    if (!all.contains(fingerprint)) all += fmt::format("{}\n", fingerprint);
+  }
+  if (all != noted) pod.note(kRevokedNote, all);
+  if (all != own) write_own(kRevokedNote, all);
+  return all;
+}
+
 }  // namespace
 
 bool is_revoked(Pod& pod, const std::string& key, const std::string& password) {
-  const std::string revoked = pod.noted(kRevokedNote);
+  const std::string revoked = revoked_fingerprints(pod);
   return !revoked.empty() && !password.empty() && revoked.contains(password_fingerprint(pod, key, password));
 }
 
@@ -38,7 +51,8 @@ bool apply_password(Pod& pod, operations::Session& session, const RolePassword& 
     return false;
   }
   if (has_had_it && !has_it) {
-    pod.note(kRevokedNote, pod.noted(kRevokedNote) + fingerprint + "\n");
+    write_own(kRevokedNote, revoked_fingerprints(pod) + fingerprint + "\n");
+    revoked_fingerprints(pod);
     say(fmt::format("the password of the role {} was changed by ALTER ROLE, so its former one is revoked",
                     role.username));
     return false;

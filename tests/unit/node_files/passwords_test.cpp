@@ -67,6 +67,8 @@ TEST(Passwords, AreComparedWithVerifiersOfBothKinds) {
     for (std::size_t size = 0; size < verifier.size(); size += 7)
       EXPECT_FALSE(verifies(verifier.substr(0, size), "user", "pencil"));
   }
+  EXPECT_TRUE(verifies(scram, "user", "pen\u00adci\uff4c"))
+      << "SASLprep drops a soft hyphen, and narrows a wide letter";
 }
 
 }  // namespace
