@@ -18,7 +18,7 @@ nav:
   - Runbooks: [troubleshooting.md]
   - Setting up: [install.md, packages.md, kubernetes.md, automation.md, import.md, migrating-from-patroni.md]
   - Before production: [promises.md, connecting.md, routing.md, backups.md, archive.md, monitoring.md, dashboard.md, security.md, logins.md, takeover.md, watchdog.md,
-                        sites.md, change-capture.md]
+                        failover-time.md, sites.md, change-capture.md]
   - From day to day: [operating.md, patch-night.md, members.md, history.md, logs.md, upgrading.md, operations.md, stores.md, store-move.md]
   - Reference:
       - reference/index.md

@@ -1,6 +1,6 @@
 # For a PostgreSQL that the packaged libraries do not fit: make PG_CONFIG=/path/to/pg_config install
 MODULE_big = matriarch_commits
-OBJS = matriarch_commits.o doubt.o pool_guard.o
+OBJS = matriarch_commits.o buffer_list.o doubt.o pool_guard.o
 PGFILEDESC = "matriarch_commits - holds back what synchronous standbys have not confirmed"
 
 # A changed struct or hook of the server must stop the build, also with a compiler that would only warn.

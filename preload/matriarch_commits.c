@@ -1,4 +1,5 @@
 // Keeps what the synchronous standbys have not confirmed from clients, logical consumers and publishers. See README.md.
+#include "buffer_list.h"
 #include "postgres.h"
 
 #include <signal.h>
@@ -292,6 +293,7 @@ void _PG_init(void) {
   DefineCustomStringVariable("matriarch.members", "The names that only a member may stream under.", NULL, &members, "",
                              PGC_SIGHUP, GUC_NOT_IN_SAMPLE, NULL, name_stranger, NULL);
   define_pool_guard();
+  define_buffer_list();
   refuse_logins_in_doubt();
   // Added on the command line, we leave the list again: it would differ from the files at each reload, and be copied.
   if (site_libraries != NULL) SetConfigOption("shared_preload_libraries", site_libraries, PGC_POSTMASTER, PGC_S_ARGV);

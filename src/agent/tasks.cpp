@@ -286,13 +286,16 @@ asio::awaitable<FinishedTask> Tasks::promote(TaskRequest request) {
     if (is_signalled) finished.result = TaskResult::kStillStarting;
     return finished;
   };
-  const auto timeline = co_await claim_timeline();
+  // A server that is still in recovery has not used the number that it was given.
+  ports::PostgresResult<model::Timeline> timeline = signalled_.second;
+  if (!is_signalled || signalled_.first != world_.keeper.state().term) timeline = co_await claim_timeline();
   if (!timeline) co_return refused(timeline.error().what);
   const auto lease = world_.keeper.state();
   if (!lease.armed || lease.valid_until < world_.clock.now() + kPromoteBudget + world_.guardian.fence_budget()) {
     co_return refused("the lease is too short for a promotion");
   }
   if (is_called_off(serial)) co_return failed(request, "cancelled before the promotion");
+  signalled_ = {lease.term, *timeline};
   world_.guardian.publish_writable(true);
   enter(TaskPhase::kPromoteSignalled);
   const Milliseconds limit = std::max<Milliseconds>(settings_->dynamic.timing.loop_wait, Milliseconds(30'000));

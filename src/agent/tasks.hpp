@@ -74,6 +74,7 @@ class Tasks {
   Alarm wound_down_;
   bool fencing_ = false;
   std::string last_error_;  // of the task before
+  std::pair<std::uint64_t, model::Timeline> signalled_;  // the term of the last promote signal, and its timeline
   model::Timeline newest_timeline_;  // that any view or member told of
 };
 

@@ -101,6 +101,8 @@ std::vector<Consequence> make_consequences() {
       {"not_compared", {}, no_source},
       {"timeline_differs", {"diverged", "not_streaming"}},
       {"standby_behind", {"diverged", "replay_stands", "not_streaming"}},
+      {"replay_slow", {"replay_stands", "disk_trouble"}},
+      {"failover_slow", {"replay_stands", "replay_slow"}},
       {"replication_login", {}, {"primary_port_closed"}},
       {"rewind_login", {}, {"primary_port_closed"}},
       {"commits_blocked", {}, no_standby},

@@ -67,6 +67,11 @@ std::vector<Offer> offers_for(const Facts& facts, std::string_view program) {
                       "(/usr/share/doc/matriarch/reference/sizing.md)",
                       fmt::format("{0} edit-config -s matriarch.derive_parameters=true{1} && {0} rolling-restart",
                                   program, without_sizes_of_initdb(dynamic))});
+  if (facts.members.size() > 1 && !dynamic.has_setting("matriarch.warm_cache"))
+    offers.push_back({"warm_cache",
+                      "standbys cache the primary's working set, so that a new primary is fast at once "
+                      "(/usr/share/doc/matriarch/failover-time.md)",
+                      fmt::format("{} edit-config -s matriarch.warm_cache=true", program)});
   const std::int64_t version = facts.leader()->live.server_version;
   if (may_log_into_files(dynamic))
     offers.push_back(

@@ -18,18 +18,29 @@ model::Milliseconds present_patience(const Facts& facts, const model::DynamicSet
   return succession::patience(dynamic, fewest.value_or(0));
 }
 
+namespace {
+
+// Empty: a failover would not wait for the lease.
+std::string why_lease_is_awaited(const Facts& facts, const model::DynamicSettings& dynamic) {
+  if (std::string why = succession::why_no_offer(facts.cluster, dynamic); !why.empty()) return why;
+  if (dynamic.takeover_after >= dynamic.timing.ttl) return "takeover_after is no shorter";
+  if (succession::changes_too_many(facts.cluster, dynamic, facts.at) > 0)
+    return "the primary has failed too often lately";
+  if (present_patience(facts, dynamic) >= dynamic.timing.ttl) return "there were too many false alarms lately";
+  return facts.cluster.sync.offer == 0 ? "the primary has no synchronous standby that could take over" : "";
+}
+
+}  // namespace
+
+model::Milliseconds detection_time(const Facts& facts, const model::DynamicSettings& dynamic) {
+  return why_lease_is_awaited(facts, dynamic).empty() ? present_patience(facts, dynamic) : dynamic.timing.ttl;
+}
+
 std::string takeover_time(const Facts& facts, const model::DynamicSettings& dynamic) {
   if (!dynamic.takeover || !dynamic.synchronous() || dynamic.pause) return {};
-  const auto by_lease = [&](const std::string& why) {
+  if (const std::string why = why_lease_is_awaited(facts, dynamic); !why.empty())
     return fmt::format("only after the ttl of {}: {}", seconds_text(dynamic.timing.ttl), why);
-  };
   const model::Milliseconds patience = present_patience(facts, dynamic);
-  if (const std::string why = succession::why_no_offer(facts.cluster, dynamic); !why.empty()) return by_lease(why);
-  if (dynamic.takeover_after >= dynamic.timing.ttl) return by_lease("takeover_after is no shorter");
-  if (succession::changes_too_many(facts.cluster, dynamic, facts.at) > 0)
-    return by_lease("the primary has failed too often lately");
-  if (patience >= dynamic.timing.ttl) return by_lease("there were too many false alarms lately");
-  if (facts.cluster.sync.offer == 0) return by_lease("the primary has no synchronous standby that could take over");
   return fmt::format("after {} of silence{}", seconds_text(patience),
                      patience == dynamic.takeover_after ? ""
                                                         : fmt::format(", not {}, because of a recent false alarm",

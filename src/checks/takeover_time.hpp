@@ -13,6 +13,9 @@ model::Milliseconds present_patience(const Facts& facts, const model::DynamicSet
 // "after 1.3 s of silence", with whatever makes it longer than it is set; empty where take-over is off or paused.
 std::string takeover_time(const Facts& facts, const model::DynamicSettings& dynamic);
 
+// Until a lost primary counts as lost: that silence, or else the ttl.
+model::Milliseconds detection_time(const Facts& facts, const model::DynamicSettings& dynamic);
+
 // "1 s of silence of the primary's host, and 5.5 s of the network or the store".
 std::string silence_borne(const model::DynamicSettings& dynamic);
 

@@ -17,8 +17,9 @@ using namespace std::chrono_literals;
 
 class Drain : HostTurn {
  public:
-  Drain(Client& client, Requests& requests, std::string cluster, model::Milliseconds patience)
-      : HostTurn(client, requests, std::move(cluster)), deadline_(now() + patience) {}
+  Drain(Client& client, Requests& requests, std::string cluster, model::Milliseconds patience = {},
+        model::Milliseconds warm_within = {})
+      : HostTurn(client, requests, std::move(cluster)), deadline_(now() + patience), warm_within_(warm_within) {}
 
   void begin(const std::function<boost::json::object()>& note) {
     const Facts facts = look();
@@ -108,7 +109,9 @@ class Drain : HostTurn {
     if (facts.store_answered() && own_note(facts.cluster).empty())
       throw Failure{"the maintenance of " + name_ + " has ended meanwhile"};
     if (std::string why = obstacle(facts); !why.empty()) return why;
-    if (leads(facts)) return give_primary_away(facts);
+    if (leads(facts))
+      return give_primary_away(facts,
+                               std::min(warm_within_, std::chrono::ceil<model::Milliseconds>(deadline_ - now()) / 2));
     const auto& confirming = facts.cluster.sync.voters;
     if (confirming.contains(model::MemberName(name_))) return "commits still wait for this member";
     const bool another_could = std::ranges::any_of(facts.members, [&](const MemberFacts& member) {
@@ -134,6 +137,7 @@ class Drain : HostTurn {
   }
 
   Moment deadline_;
+  model::Milliseconds warm_within_;
   std::optional<Moment> store_is_awaited_since_;
 };
 
@@ -150,12 +154,12 @@ boost::json::object maintenance_patch(const model::Cluster& cluster, const std::
 }
 
 void drain(Client& client, Requests& requests, const std::function<boost::json::object()>& note,
-           model::Milliseconds patience) {
-  Drain(client, requests, requests.cluster(), patience).begin(note);
+           model::Milliseconds patience, model::Milliseconds warm_within) {
+  Drain(client, requests, requests.cluster(), patience, warm_within).begin(note);
 }
 
 void end_drain(Client& client, Requests& requests) {
-  Drain(client, requests, requests.cluster(), {}).end();
+  Drain(client, requests, requests.cluster()).end();
 }
 
 }  // namespace matriarch::client

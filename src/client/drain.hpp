@@ -18,7 +18,7 @@ boost::json::object maintenance_patch(const model::Cluster& cluster, const std::
 
 // Both are for the node of the client's configuration, and throw Failure. `note` is made when the turn has come.
 void drain(Client& client, Requests& requests, const std::function<boost::json::object()>& note,
-           model::Milliseconds patience);
+           model::Milliseconds patience, model::Milliseconds warm_within);
 void end_drain(Client& client, Requests& requests);
 
 }  // namespace matriarch::client

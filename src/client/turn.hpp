@@ -8,6 +8,7 @@
 #include "client/client.hpp"
 #include "client/facts.hpp"
 #include "client/requests.hpp"
+#include "client/successor.hpp"
 
 namespace matriarch::client {
 
@@ -28,7 +29,7 @@ class HostTurn {
   std::string write_note(const Facts& judged, const boost::json::object& document);
   // A switchover to whichever standby is best; returns what to wait for next. Throws Failure unless it is confirmed:
   // behind a slow stop it may still happen then. REQUIRES: somebody leads.
-  std::string give_primary_away(const Facts& facts);
+  std::string give_primary_away(const Facts& facts, model::Milliseconds warm_within = kWarmWithin);
 
   Client& client_;
   Requests& requests_;

@@ -32,6 +32,7 @@
 #include "node/examination/preflight.hpp"
 #include "node/requests/activity.hpp"
 #include "node/requests/admission.hpp"
+#include "node/requests/cache.hpp"
 #include "node/requests/inquiries.hpp"
 #include "node/requests/log_reader.hpp"
 #include "node/requests/logins.hpp"
@@ -232,7 +233,9 @@ class AgentProgram {
                       .run_command = own_commands(configuration_.source()),
                       .logs = [this](net::HttpRequest request) { return log_reader_.answer(std::move(request)); },
                       .log_lines_dropped = [this] { return log_reader_.lines_dropped(); },
-                      .may_be_replaced = [this] { return begins_in_doubt_.load(); }};
+                      .may_be_replaced = [this] { return begins_in_doubt_.load(); },
+                      .working_set = [this] { return asio::co_spawn(main_, node::show_working_set(*cache_keeper_), asio::use_awaitable); },
+                      .warm_cache = [this] { return asio::co_spawn(main_, node::warm_cache(*cache_keeper_), asio::use_awaitable); }};
     api_ = std::make_unique<rest::Api>(api_loop_.executor(), std::move(world), settings_);
     rest::Handover handover{.inherited = system::inherit_listeners(), .keep = std::bind_front(&runtime::KeptListeners::keep, &kept_listeners_)};
     auto opened = api_->start(run_directory_ + "/api.sock", std::move(handover));
@@ -401,7 +404,11 @@ class AgentProgram {
     postgres_ = std::make_unique<postgres::Instance>(main_.get_executor(), settings_, journal_, *launcher_, server_log());
     rehearsal_ = std::make_unique<postgres::Rehearsal>(*postgres_, board_);
     activity_.emplace(*postgres_);
+    cache_keeper_.emplace(*postgres_, [this](std::string api_url, std::size_t longest) {
+      return peers_->fetch(std::move(api_url), "/matriarch/cache/working-set", longest, std::chrono::seconds(30));
+    });
     board_.on_publish([this] { rehearsal_->follow_board(); });
+    board_.on_publish([this] { cache_keeper_->follow_board(); });
     if (steps_->is_held()) return run_held();
     agent::KeeperWorld keeper_world{.store = store_->leases(), .clock = keeper_clock_, .guardian = *guardian_, .watchdog = watchdog_, .board = board_};
     keeper_ = std::make_unique<agent::Keeper>(keeping_.executor(), keeper_world, settings_->name, settings_->dynamic.timing);
@@ -580,6 +587,7 @@ class AgentProgram {
   std::unique_ptr<postgres::Instance> postgres_;
   std::unique_ptr<postgres::Rehearsal> rehearsal_;
   std::optional<postgres::ActivityDesk> activity_;
+  std::optional<postgres::CacheKeeper> cache_keeper_;
   poolers::PgBouncers pgbouncers_{main_.get_executor(), board_, journal_};
   std::unique_ptr<agent::Keeper> keeper_;
   std::unique_ptr<agent::Agent> agent_;

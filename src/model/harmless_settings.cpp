@@ -70,12 +70,12 @@ constexpr auto kHarmlessKeys = std::to_array<HarmlessKeys>({
     {"matriarch",
      "authority_keyfile insecure_api lock_commands memory callback_timeout history_dir server_log_dir run_dir "
      "migration restored_to paused_primary protect_commits api_login_optional derive_parameters keep_logical_slots "
-     "slot_wal_budget server_log_size dead_client_after"},
+     "slot_wal_budget server_log_size dead_client_after warm_cache warm_cache_rate"},
     {"matriarch.pause matriarch.maintenance matriarch.read_only matriarch.routers matriarch.import "
      "matriarch.other_site matriarch.former_sites matriarch.vip",
      "**"},
     {"matriarch.users.*", "role"},
-    {"matriarch.failover", "takeover takeover_after backoff_after window fence_timeout"},
+    {"matriarch.failover", "takeover takeover_after target backoff_after window fence_timeout"},
     {"matriarch.health",
      "command_timeout unresponsive_after storage_stall_after lock_queue_after old_transaction_after ballast"},
     {"matriarch.backup", "stanza every full_every verify_every keep generation drill_of"},

@@ -30,12 +30,15 @@ struct MemberNotes {
   Fitness fitness = Fitness::kFit;
   std::int64_t wal_disk = 0;  // PostgresNode::wal_disk
   std::vector<TroubleKind> unfit_by = {};
+  // Of a standby whose replay is slow, and not merely held up. It is coarse, because each change is a write.
+  std::int64_t replay_seconds = 0;
+  std::string working_set = {};  // PostgresNode::working_set_stamp
   bool operator==(const MemberNotes&) const = default;
 };
 BOOST_DESCRIBE_STRUCT(MemberNotes, (),
                       (disk_trouble, matriarch_version, knows_fence, streams_as_member, access_stamp, copies_slots,
                        completes_archive, own_wal, lacks_slots, failover_slots, two_phase_slots, unkept_slots,
-                       promoted_by_hand, unit, fitness, wal_disk, unfit_by))
+                       promoted_by_hand, unit, fitness, wal_disk, unfit_by, replay_seconds, working_set))
 
 inline Fitness fitness_of(const MemberNotes& notes) {
   return notes.disk_trouble ? std::max(notes.fitness, Fitness::kImpaired) : notes.fitness;

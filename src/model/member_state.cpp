@@ -21,7 +21,7 @@ enum class Written { kAlways, kIfSet };
 struct StateField {
   std::string_view section, key;
   FieldOfState<bool, std::int64_t, std::string, std::optional<bool>, std::optional<std::int64_t>, std::optional<double>,
-               std::optional<LogicalSlots>>
+               std::optional<LogicalSlots>, std::optional<CacheWarmth>>
       field;
   Written when = Written::kIfSet;
 };
@@ -31,6 +31,7 @@ constexpr std::string_view kInPatroni = "matriarch";  // the other sections are 
 const StateField kStateFields[] = {
     {kInPatroni, "replay_delayed", &MemberState::replay_delayed},
     {kInPatroni, "replay_blockers", &MemberState::replay_blockers},
+    {kInPatroni, "replay_takes_ms", &MemberState::replay_takes_ms},
     {kInPatroni, "complete", &MemberState::is_complete},
     {kInPatroni, "cut_for", &MemberState::cut_for},
     {kInPatroni, "offers_takeover", &MemberState::offers_takeover},
@@ -50,6 +51,7 @@ const StateField kStateFields[] = {
     {"postgres", "diverged", &MemberState::has_diverged, Written::kAlways},
     {"postgres", "needs_copy", &MemberState::needs_copy, Written::kAlways},
     {"postgres", "archive_trouble", &MemberState::archive_trouble},
+    {"postgres", "cache", &MemberState::warmth},
     {"postgres", "disk_used_percent", &MemberState::disk_used, Written::kAlways},
     {"postgres", "takes_no_connections_for_seconds", &MemberState::takes_no_connections_for, Written::kAlways},
     {"postgres", "commits_wait_for_seconds", &MemberState::commits_wait_for, Written::kAlways},
@@ -70,6 +72,9 @@ json::value written_form(const T& value) {
 }
 json::value written_form(const std::string& text) {
   return text.empty() ? json::value() : json::value(text);
+}
+json::value written_form(const CacheWarmth& warmth) {
+  return codec::write(warmth);
 }
 json::value written_form(const LogicalSlots& slots) {
   json::array rows;
@@ -205,6 +210,11 @@ MemberState read_member_state(const json::object& patroni, const json::object& s
   return state;
 }
 
+Milliseconds replay_time_of(const MemberState& state) {
+  return state.replay_takes_ms ? Milliseconds(std::clamp<std::int64_t>(*state.replay_takes_ms, 0, INT32_MAX))
+                               : usual_replay_time(bytes_behind(state.replayed, state.received));
+}
+
 PeerStatus peer_status_of(const MemberState& state) {
   if (!state.has_positions) {
     return {.error = "PostgreSQL does not serve there",
@@ -222,7 +232,10 @@ PeerStatus peer_status_of(const MemberState& state) {
                     .may_have_unread_wal = state.may_have_unread_wal,
                     .has_strayed = state.has_strayed};
   if (state.in_recovery && state.replayed.known())
-    status.replay = Replay{.position = state.replayed, .hold = hold_of(state), .sessions = state.replay_blockers};
+    status.replay = Replay{.position = state.replayed,
+                           .hold = hold_of(state),
+                           .sessions = state.replay_blockers,
+                           .takes = replay_time_of(state)};
   if (state.cut_for) status.cut_for = Revision{*state.cut_for};
   return status;
 }

@@ -28,7 +28,8 @@ struct MemberState {  // NOLINT(clang-analyzer-optin.performance.Padding): in th
   // Our part of it: what a failover goes by.
   Troubles troubles;  // GET /patroni has only those that make it less than fit
   std::string replay_blockers;
-  bool replay_delayed = false;  // by recovery_min_apply_delay
+  bool replay_delayed = false;                  // by recovery_min_apply_delay
+  std::optional<std::int64_t> replay_takes_ms;  // nothing: it has no backlog, or makes no estimate
   std::optional<bool> is_complete;
   std::optional<std::int64_t> cut_for;  // a version of /sync
   bool may_have_unread_wal = false;
@@ -45,6 +46,7 @@ struct MemberState {  // NOLINT(clang-analyzer-optin.performance.Padding): in th
   bool has_diverged = false;  // from the leader, and cannot follow as it is
   bool needs_copy = false;    // ... and no rewind will mend that
   std::string archive_trouble;
+  std::optional<CacheWarmth> warmth;
   std::string synchronous_commit;
   bool sync_names_overridden = false;                               // by ALTER SYSTEM
   std::optional<std::vector<PhysicalOrLogicalSlot>> logical_slots;  // nothing: it does not tell
@@ -73,6 +75,9 @@ MemberState read_member_state(const boost::json::object& patroni, const boost::j
 
 // Why its server does not run, receives no WAL, or would not start again. Empty: it has said nothing.
 std::string complaint_in(const MemberState& state);
+
+// How long a standby needs to replay what it has received. Patroni and earlier versions make no estimate.
+Milliseconds replay_time_of(const MemberState& state);
 
 // What the rules need of it.
 PeerStatus peer_status_of(const MemberState& state);

@@ -39,6 +39,10 @@ struct SyncProgress {
   std::map<MemberName, Lsn> stalled;  // what the standbys that were behind had flushed then
   Moment silence_at;              // when one was last found to be silent
   Milliseconds patience{0};       // how long commits hang before the next one is
+  std::map<MemberName, Instant> slow_since;  // synchronous standbys that replay clearly slower than another
+  std::set<MemberName> too_slow;  // those of them that have done so for long enough to be replaced
+  int moves_for_speed = 0;        // such replacements in a row, each within an hour of the last
+  Moment moved_for_speed_at;
   bool strict_warned = false;
   bool operator==(const SyncProgress&) const = default;
 };
@@ -73,6 +77,7 @@ struct Takeover {
   std::optional<TakeoverTimes> before_lease_end;
   std::string how = {};           // "switchover", "stop" of its service, "restart" of this node, "forced", "failover"; empty: not known
   Lsn published = {};             // how far the leader before had said that it was
+  MemberName lost_primary = {};   // if `from` held the lock as a standby, and was never promoted
   bool operator==(const Takeover&) const = default;
 };
 
@@ -232,6 +237,8 @@ struct Candidacy {
   int failed_promotions = 0;
   Moment failed_at;               // the last of both
   std::optional<PromotionProgress> promotion;
+  Moment yielded_at;              // when it gave the lock back in favour of a standby that is ready sooner
+  Timeline yielded_on;            // that of its WAL then: it does so once in a failover
   bool operator==(const Candidacy&) const = default;
 };
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "model/archive.hpp"
+#include "model/cache_warmth.hpp"
 #include "model/cluster.hpp"
 #include "model/lsn.hpp"
 #include "model/names.hpp"
@@ -170,6 +171,7 @@ struct PostgresNode {
   bool replay_paused = false;
   ReplayHold replay_hold = ReplayHold::kNothing;
   std::vector<ClientSession> replay_blockers;  // with kSessions: those who may be the cause, in the order in which they would be ended
+  Milliseconds replay_takes{0};          // standby: the estimated time to replay all that it has received
   Instant replay_busy_at{};              // standby: when replay last got further, or waited for something else than WAL
   Instant startup_worked_at{};           // standby: the same, or when its startup process last read or wrote
   bool has_recovery_signal = false;      // standby.signal or recovery.signal
@@ -197,6 +199,8 @@ struct PostgresNode {
   bool upstream_lacks_wal = false;       // standby: its upstream does not have what comes next here
   ArchiveState archive;
   std::string access_stamp;              // changes when logins here may fare differently: the other members rehearse theirs again
+  std::string working_set_stamp;         // primary: changes with its working set; empty: it offers none
+  std::optional<CacheWarmth> warmth;     // standby: nothing unless its cache is kept warm
   std::string health_warning;            // of matriarch.health.command
   int disk_used = 0;                     // percent, of the fullest file system with data, WAL or tables
   std::int64_t wal_disk = 0;             // its size in MB, if parameters are derived from it

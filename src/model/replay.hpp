@@ -26,12 +26,18 @@ enum class ReplayHold { kNothing, kSessions, kPause, kDelay };
 struct Replay {
   Lsn position;
   ReplayHold hold = ReplayHold::kNothing;
-  std::string sessions;  // in words
+  std::string sessions;   // in words
+  Milliseconds takes{0};  // to replay all that it has received
   bool operator==(const Replay&) const = default;
 };
 
 // So much WAL is replayed in a fraction of a second.
 inline constexpr std::uint64_t kSmallBacklog = std::uint64_t{16} << 20U;
+// The estimate for a standby whose replay rate has not been measured.
+constexpr Milliseconds usual_replay_time(std::uint64_t bytes) {
+  constexpr std::uint64_t kBytesPerMillisecond = 64 << 10;
+  return Milliseconds(bytes / kBytesPerMillisecond);
+}
 // For how long one order to free the replay holds.
 inline constexpr Milliseconds kFreeReplayFor{500};
 // How long a session may take to end, once it was told to.

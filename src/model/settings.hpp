@@ -85,6 +85,7 @@ struct DynamicSettings {
   Milliseconds failover_window{600'000};
   bool takeover = false;                           // fence a silent primary, and do not wait for its lease
   Milliseconds takeover_after{300};
+  Milliseconds failover_target{10'000};            // a failover that is expected to take longer is a finding
   std::optional<Milliseconds> unresponsive_after;  // of a primary that takes no connections; 0 = never, nothing: by the timing
   Milliseconds storage_stall_after{10'000};        // of a disk below the data or its WAL that writes nothing; 0 = never
   Milliseconds dead_client_after{0};               // of a client whose host acknowledges nothing; 0 = left to the kernel
@@ -95,6 +96,8 @@ struct DynamicSettings {
   std::int64_t server_log_size = 0;                // bytes of all files of PostgreSQL's log; 0: it goes to our output
   bool keep_logical_slots = true;                  // the primary drops none for being idle
   bool derive_parameters = false;                  // each member fits memory, WAL and workers to its host
+  bool warm_cache = false;                         // standbys keep the primary's working set in memory
+  std::int64_t warm_cache_rate = 64 << 20;         // bytes a second; 0: only the disk limits it
   bool api_login_optional = false;                 // some members have no login for the API yet
   BackupSettings backup;
   std::map<MemberName, MaintenanceNote> maintenance;  // of single members

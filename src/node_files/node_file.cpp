@@ -194,7 +194,7 @@ void set_memory(json::object& configuration, const Place& place) {
 
 void derive_parameters(json::object& configuration, int cores) {
   auto& dynamic = configuration.at("bootstrap").at("dcs");
-  dynamic.at("matriarch").as_object()["derive_parameters"] = true;
+  dynamic.at("matriarch").as_object().insert({{"derive_parameters", true}, {"warm_cache", true}});
   if (cores > 4) dynamic.at("postgresql").at("parameters").as_object()["max_worker_processes"] = cores + 4;
 }
 

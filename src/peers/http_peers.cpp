@@ -20,7 +20,6 @@ namespace asio = boost::asio;
 
 namespace {
 
-constexpr std::size_t kMaxStatusDocument = 1u << 20;
 constexpr std::size_t kMaxClients = 64;  // members come and go; their connections are not kept for ever
 
 // All at once; returns when the last one ended.
@@ -68,14 +67,14 @@ model::Result<HttpPeers::Target, std::string> HttpPeers::take_apart(const std::s
 }
 
 asio::awaitable<net::NetResult<net::HttpResponse>> HttpPeers::ask(std::string api_url, std::string path, net::HttpRequest request, model::Milliseconds timeout,
-                                                                        std::function<void()> on_contact) {
+                                                                        std::function<void()> on_contact, std::size_t longest) {
   auto target = take_apart(api_url, path);
   if (!target) co_return std::unexpected(net::NetError{.failure = net::NetFailure::kProtocol, .what = target.error()});
   const auto& tcp = std::get<net::TcpEndpoint>(target->endpoint);
-  const std::string key = fmt::format("{}{}:{}", tcp.tls ? "s:" : "", tcp.host, tcp.port);
+  const std::string key = fmt::format("{}{}:{} {}", tcp.tls ? "s:" : "", tcp.host, tcp.port, longest);
   if (clients_.size() > kMaxClients) clients_.clear();
   auto& kept = clients_[key];
-  if (!kept) kept = std::make_shared<net::HttpClient>(executor_, target->endpoint, net::ClientLimits{.max_body = kMaxStatusDocument});
+  if (!kept) kept = std::make_shared<net::HttpClient>(executor_, target->endpoint, net::ClientLimits{.max_body = longest});
   const auto client = kept;  // outlives a change of settings
   request.target = target->path;
   // Whoever can write a member's key says where its API is: the password goes out with what needs it alone.
@@ -181,6 +180,14 @@ asio::awaitable<HttpPeers::Bodies> HttpPeers::read_all(std::vector<ports::PeerAd
   for (auto& member : members) work.push_back(read_one(std::move(member), path, deadline, &bodies));
   co_await all_of(executor_, std::move(work));
   co_return bodies;
+}
+
+asio::awaitable<model::Result<std::string, std::string>> HttpPeers::fetch(std::string api_url, std::string path, std::size_t longest, model::Milliseconds deadline) {
+  net::HttpRequest request{.method = "POST"};
+  auto response = co_await ask(std::move(api_url), std::move(path), std::move(request), deadline, nullptr, longest);
+  if (!response) co_return std::unexpected(response.error().what);
+  if (response->status != 200) co_return std::unexpected(fmt::format("its API answers with status {}", response->status));
+  co_return std::move(response->body);
 }
 
 // Patroni answers this path as it does any it does not know, with its status, and so tells its name but no process. Where an address has gone

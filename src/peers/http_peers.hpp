@@ -33,8 +33,12 @@ class HttpPeers : public ports::Peers {
   using Bodies = std::map<model::MemberName, std::string>;
   // GETs `path` of all at once; the bodies of those that answered 200 in time.
   boost::asio::awaitable<Bodies> read_all(std::vector<ports::PeerAddress> members, std::string path, model::Milliseconds deadline);
+  // POSTs to `path` with the login. The body of a 200, or why there is none.
+  boost::asio::awaitable<model::Result<std::string, std::string>> fetch(std::string api_url, std::string path, std::size_t longest, model::Milliseconds deadline);
 
  private:
+  static constexpr std::size_t kMaxStatusDocument = 1u << 20;
+
   // What one member's URL is taken apart into.
   struct Target {
     net::Endpoint endpoint;
@@ -42,7 +46,7 @@ class HttpPeers : public ports::Peers {
   };
   model::Result<Target, std::string> take_apart(const std::string& api_url, const std::string& path) const;
   boost::asio::awaitable<net::NetResult<net::HttpResponse>> ask(std::string api_url, std::string path, net::HttpRequest request, model::Milliseconds timeout,
-                                                                     std::function<void()> on_contact = nullptr);
+                                                                     std::function<void()> on_contact = nullptr, std::size_t longest = kMaxStatusDocument);
   boost::asio::awaitable<void> poll_one(ports::PeerAddress member, model::Milliseconds deadline, std::function<void(model::MemberName, model::PeerStatus)> on_answer,
                                         std::function<void(model::MemberName)> on_contact);
   boost::asio::awaitable<void> ask_one_failsafe(ports::PeerAddress member, std::string document, model::Milliseconds deadline, model::FailsafeRound* round);

@@ -22,7 +22,8 @@ std::string choose_successor(Pod& pod, const model::Cluster& cluster) {
 }
 
 void hand_over(Pod& pod, const model::Cluster& cluster) {
-  Pod::command({"switchover", "--force", "--leader", pod.name, "--candidate", choose_successor(pod, cluster)});
+  Pod::command({"switchover", "--force", "--warm-timeout", "0", "--leader", pod.name, "--candidate",
+                choose_successor(pod, cluster)});
 }
 
 // Throws as long as it cannot.

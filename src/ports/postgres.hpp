@@ -105,6 +105,7 @@ class Postgres {
   // The highest timeline that this node ever saw, also in the archive.
   virtual boost::asio::awaitable<PostgresResult<model::Timeline>> newest_timeline() = 0;
   // Sends the signal and returns when the server left recovery. It begins this timeline, or a higher one when it finds that in its archive.
+  // The timeout counts from the last progress of replay.
   virtual boost::asio::awaitable<PostgresResult<void>> promote(model::Timeline timeline, model::Milliseconds timeout) = 0;
   virtual boost::asio::awaitable<PostgresResult<void>> rewind(Source source) = 0;
   virtual boost::asio::awaitable<PostgresResult<void>> crash_recovery() = 0;

@@ -70,6 +70,7 @@ class Instance final : public ports::Postgres {
  private:
   friend class Rehearsal;
   friend class ActivityDesk;
+  friend class CacheKeeper;
   std::shared_ptr<Site> site_;
 };
 

@@ -22,6 +22,7 @@
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/archive_backlog.hpp"
 #include "postgres/formats/postmaster_file.hpp"
+#include "postgres/formats/replay_rate.hpp"
 #include "postgres/formats/slot_losses.hpp"
 #include "postgres/formats/slot_row.hpp"
 #include "postgres/formats/standstill.hpp"
@@ -124,6 +125,8 @@ struct Observed {
   std::set<std::string> confirmed_while_waiting;    // process and positions of each synchronous sender that was behind while commits waited
   ReturningConsumers consumers;
   Standstill standstill;
+  ReplayRate replay_rate;
+  bool follows_backlog = false;                     // another look is due, to measure that rate
   pid_t checkpointer = 0;                           // by `crashes`
 
   void forget_processes() {
@@ -134,6 +137,7 @@ struct Observed {
     confirmed_while_waiting.clear();
     consumers = {};
     standstill = {};
+    replay_rate = {};
     checkpointer = 0;
   }
 };

@@ -405,6 +405,11 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (action == Route::kDoctor && !world_.doctor) co_return not_supported(request.method);
     if (action == Route::kDoctor) co_return co_await world_.doctor();
     if (world_.logins && (action == Route::kLookAtLogins || action == Route::kChangeLogins)) co_return co_await world_.logins(std::move(request));
+    if (action == Route::kWorkingSet || action == Route::kWarmCache) {
+      const auto& of_cache = action == Route::kWorkingSet ? world_.working_set : world_.warm_cache;
+      if (!of_cache) co_return not_supported(request.method);
+      co_return co_await of_cache();
+    }
     if (action == Route::kEndSession) co_return co_await end_session(std::move(request));
     if (action == Route::kInvite && !world_.admission.invite) co_return not_supported(request.method);
     const bool sees_secrets = co_await is_admin(request, peer);
@@ -464,7 +469,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (is_refused && gate_.rules().only_members) resolve_after_refusal();
     if (!routed.is_unsafe || routed.route == Route::kPostFailsafe || tells_itself) return;
     if ((routed.route == Route::kLookAtLogins || routed.route == Route::kLookAtStep) && !is_refused) return;
-    if (routed.route == Route::kLogs && !is_refused) return;
+    if ((routed.route == Route::kLogs || routed.route == Route::kWorkingSet || routed.route == Route::kWarmCache) && !is_refused) return;
     if (routed.route == Route::kStep && answer.shape == Answer::Shape::kStatusOnly) return;  // routine
     details["status"] = answer.status;
     if (answer.shape == Answer::Shape::kNormal && answer.content_type == "text/html") details["answer"] = answer.body;

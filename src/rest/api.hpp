@@ -60,6 +60,7 @@ struct World {
   std::function<boost::asio::awaitable<Answer>(net::HttpRequest)> logs = {};  // a page of PostgreSQL's log
   std::function<std::optional<std::uint64_t>()> log_lines_dropped = {};       // asked for /metrics
   std::function<bool()> may_be_replaced = {};                                 // before the agent's first decision; any thread
+  std::function<boost::asio::awaitable<Answer>()> working_set = {}, warm_cache = {};  // of these routes; empty: not supported
 };
 
 class Api {

@@ -63,6 +63,8 @@ StatusResults results_in(const std::string& status) {
                                          : state == "not asked for" ? PromiseResult::kNotAsked
                                                                     : PromiseResult::kUnknown});
   }
+  results.failover_seconds =
+      model::field_at<std::optional<double>>(model::object_at(document, "failover"), "expected_seconds");
   return results;
 }
 
@@ -160,6 +162,7 @@ boost::asio::awaitable<void> CheckResults::renew(std::shared_ptr<CheckResults> s
   const auto said = co_await self->run_command_(std::move(words), kStatusEndsWithin);
   for (CheckResult& result : self->results_.checks) result.state = CheckResult::kUnknown;
   for (PromiseResult& result : self->results_.promises) result.state = PromiseResult::kUnknown;
+  self->results_.failover_seconds.reset();
   if (auto results = results_in(said.value_or("")); !results.checks.empty()) self->results_ = std::move(results);
   self->renewed_.ring();
 }

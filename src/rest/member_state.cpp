@@ -52,6 +52,8 @@ void describe_positions(const model::PostgresNode& node, const NodeStatus& statu
   state.received = status.received;
   state.replayed = status.replayed;
   state.replay_paused = node.replay_paused;
+  if (node.replay_takes.count() > 0) state.replay_takes_ms = node.replay_takes.count();
+  state.warmth = node.warmth;
   state.replication_state = status.replication_state;
 }
 

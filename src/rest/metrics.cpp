@@ -145,6 +145,14 @@ void add_load(const model::PostgresNode& node, const NodeStatus& status, Page& p
   for (const auto& disk : node.disks) page.sample(fmt::format("{}", disk.size_bytes), label_of(disk));
 }
 
+void add_readiness(const model::PostgresNode& node, const NodeStatus& status, Page& page) {
+  if (!status.has_positions || status.is_primary) return;
+  page.add("matriarch_replay_seconds", "gauge", "Estimated time that this standby needs to replay the WAL it has received.", std::chrono::duration<double>(node.replay_takes).count());
+  if (!node.warmth) return;
+  page.add("matriarch_working_set_bytes", "gauge", "Size of the primary's working set, as this standby last heard of it.", node.warmth->working_set_bytes);
+  page.add("matriarch_working_set_cached_bytes", "gauge", "The part of that working set that is in this standby's page cache.", node.warmth->cached_bytes);
+}
+
 void add_backups(const Reading& reading, Page& page) {
   const auto* cluster = reading.last_known_cluster();
   const auto last = cluster ? model::parse_timestamp(model::text_at(cluster->backups.document, "last_at")) : std::nullopt;
@@ -221,6 +229,9 @@ void add_own(const Reading& reading, const NodeStatus& status, const ApiCounters
   for (const PromiseResult& promise : counters.status.promises) {
     page.sample(fmt::format("{}", static_cast<int>(promise.state)), fmt::format("promise=\"{}\"", escape_label(promise.name)));
   }
+  if (counters.status.failover_seconds) {
+    page.add("matriarch_expected_failover_seconds", "gauge", "Expected time without writes if the primary's host were lost now.", *counters.status.failover_seconds);
+  }
   add_phases(counters.failovers, page);
   page.add("matriarch_api_seconds_total", "counter", "Time spent answering requests.", counters.seconds);
 }
@@ -236,6 +247,7 @@ std::string metrics_text(const Reading& reading, const NodeStatus& status, const
   add_own(reading, status, counters, page);
   add_health(*reading.postgres, page);
   add_load(*reading.postgres, status, page);
+  add_readiness(*reading.postgres, status, page);
   add_backups(reading, page);
   add_consumers(*reading.postgres, status, page);
   return page.take();

@@ -34,6 +34,7 @@ struct PromiseResult {
 struct StatusResults {
   std::vector<CheckResult> checks;
   std::vector<PromiseResult> promises;
+  std::optional<double> failover_seconds;
 };
 
 // What the API counts of itself, and what it asked for.

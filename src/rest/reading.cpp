@@ -43,6 +43,7 @@ model::PostgresNode with_live_positions(model::PostgresNode known, const model::
   known.wal_came_at = live.wal_came_at;
   known.replay_paused = live.replay_paused;
   known.replay_hold = live.replay_hold;
+  known.replay_takes = live.replay_takes;
   known.replay_blockers = live.replay_blockers;
   known.wal_senders = live.wal_senders;
   known.slots = live.slots;

@@ -74,6 +74,8 @@ Routed route(std::string_view method, const Target& target) {
   if (method == "POST" && (target.path == "/matriarch/hba" || target.path == "/matriarch/passwords")) return {.route = Route::kChangeLogins, .is_unsafe = true};
   if (method == "POST" && target.path == "/matriarch/api-login") return {.route = Route::kChangeLogins, .is_unsafe = true};
   if (method == "POST" && target.path == "/matriarch/logs") return {.route = Route::kLogs, .is_unsafe = true};
+  if (method == "POST" && target.path == "/matriarch/cache/working-set") return {.route = Route::kWorkingSet, .is_unsafe = true};
+  if (method == "POST" && target.path == "/matriarch/cache/warm") return {.route = Route::kWarmCache, .is_unsafe = true};
   if (method == "POST" && target.path == "/matriarch/steps") return {.route = Route::kStep, .is_unsafe = true};
   if (method == "POST" && (target.path == "/matriarch/steps/progress" || target.path == "/matriarch/steps/catalogs")) return {.route = Route::kLookAtStep, .is_unsafe = true};
   if (method == "POST" && std::ranges::count(kWordsInOperation, target.path) > 0) return {.route = Route::kStep, .is_unsafe = true};

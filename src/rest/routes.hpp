@@ -23,6 +23,7 @@ enum class Route {
   kStep, kLookAtStep,            // of long operations; the same
   kLogs,                         // PostgreSQL's log; the same
   kActivity, kTop, kEndSession,  // this server's sessions; those of all members; POST, for admins
+  kWorkingSet, kWarmCache,       // POST: a primary's list of blocks; a standby is to load it at once
   kNotSupported,     // 501
 };
 

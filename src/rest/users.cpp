@@ -21,7 +21,7 @@ constexpr std::size_t kMostLoginsWaiting = 16, kMostLoginsOfAHost = 4;
 constexpr const char* kNeededRoleHeader = "X-Matriarch-Needs-Role";  // the dashboard then asks for another login
 constexpr std::array kOperatorRoutes{Route::kPostRestart,      Route::kDeleteRestart, Route::kPostSwitchover,
                                      Route::kDeleteSwitchover, Route::kPostFailover,  Route::kReinitialize,
-                                     Route::kReload,           Route::kCommand};
+                                     Route::kReload,           Route::kCommand,       Route::kWarmCache};
 
 boost::asio::awaitable<bool> compare_with_hash(std::string password, std::string hash) {
   co_return net::password_matches(password, hash);

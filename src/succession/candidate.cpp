@@ -44,7 +44,8 @@ Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& a
           .saw_store_at = answer.dcs_last_seen,
           .would_lead_as_furthest = answer.is_complete.has_value(),
           .has_cut = answer.cut_for == cluster.sync.revision,
-          .has_strayed = answer.has_strayed};
+          .has_strayed = answer.has_strayed,
+          .replay_takes = answer.replay ? answer.replay->takes : model::Milliseconds(0)};
 }
 
 Candidate own_candidate(const model::Observation& seen, const model::Memory& memory) {
@@ -66,7 +67,8 @@ Candidate own_candidate(const model::Observation& seen, const model::Memory& mem
           .lacks_watchdog = seen.settings->watchdog.mode == model::WatchdogMode::kRequired && !seen.watchdog_healthy,
           .handicaps = handicaps_of(server.troubles),
           .has_cut = seen.cut_for == seen.cluster().sync.revision,
-          .has_strayed = has_strayed(memory.comparison, server, seen.cluster())};
+          .has_strayed = has_strayed(memory.comparison, server, seen.cluster()),
+          .replay_takes = server.replay_takes};
 }
 
 }  // namespace matriarch::succession

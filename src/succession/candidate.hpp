@@ -38,6 +38,7 @@ struct Candidate {
   bool would_lead_as_furthest = true;  // Patroni does not
   bool has_cut = false;                // for this version of /sync, before `at` was measured
   bool has_strayed = false;
+  model::Milliseconds replay_takes{0};
 };
 
 Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& answer, const model::Cluster& cluster);

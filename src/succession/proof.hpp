@@ -22,7 +22,7 @@ bool is_proven(const Candidate& candidate, const Electorate& all);
 // Enough complete standbys have cut their streams, the candidate among them and none ahead of it. No time waives this.
 bool has_fenced_the_leader(const Candidate& candidate, const Electorate& all);
 
-// Of a primary: whether that server has flushed all its WAL, by the WAL sender.
+// Whether that standby has flushed all of this server's WAL, by the WAL sender.
 bool has_received_all(const model::MemberName& standby, const model::PostgresNode& server);
 
 }  // namespace matriarch::succession

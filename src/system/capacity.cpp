@@ -1,6 +1,7 @@
 #include "system/capacity.hpp"
 
 #include <sched.h>
+#include <map>
 
 #include <algorithm>
 #include <filesystem>
@@ -51,6 +52,14 @@ std::uint64_t cores_of_group(const std::string& group) {
   return period == 0 ? 0 : (quota + period - 1) / period;
 }
 
+// The lines "NAME NUMBER" of a file such as memory.stat.
+std::map<std::string, std::uint64_t> counters_in(const std::string& file) {
+  std::map<std::string, std::uint64_t> counters;
+  auto lines = words_of(file);
+  for (std::string name, unit; lines >> name && lines >> counters[name];) std::getline(lines, unit);
+  return counters;
+}
+
 int cores_of_host() {
   cpu_set_t allowed;
   return ::sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : CPU_SETSIZE;
@@ -77,6 +86,28 @@ SystemResult<Capacity> measure_capacity(const std::string& root) {
     if (cores > 0 && cores < static_cast<std::uint64_t>(capacity.cores)) capacity.cores = static_cast<int>(cores);
   }
   return capacity;
+}
+
+SystemResult<CacheRoom> measure_cache_room(const std::string& root) {
+  auto host = counters_in(root + "/proc/meminfo");
+  if (!host.contains("MemAvailable:")) return failed_with(ENODATA, "find MemAvailable in /proc/meminfo");
+  const std::uint64_t available = host["MemAvailable:"];
+  CacheRoom room{.all = available << 10U,
+                 .idle = std::min(available, host["MemFree:"] + host["Inactive(file):"]) << 10U};
+  for (const std::string& group : groups_with("memory", root)) {
+    for (const char* file : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
+      const std::uint64_t limit = limit_in(group + file);
+      if (limit == 0 || limit >> 10U >= host["MemTotal:"]) continue;
+      auto stat = counters_in(group + "/memory.stat");
+      const std::string of_all = stat.contains("total_active_file") ? "total_" : "";  // version 1, with its subgroups
+      const std::uint64_t used =
+          std::max(limit_in(group + "/memory.current"), limit_in(group + "/memory.usage_in_bytes"));
+      const std::uint64_t idle = limit - std::min(limit, used - std::min(used, stat[of_all + "inactive_file"]));
+      room.idle = std::min(room.idle, idle);
+      room.all = std::min(room.all, idle + stat[of_all + "active_file"]);
+    }
+  }
+  return room;
 }
 
 }  // namespace matriarch::system

@@ -17,6 +17,7 @@
 #include "postgres/formats/tool_options.hpp"
 #include "postgres/formats/version.hpp"
 #include "postgres/formats/waldump.hpp"
+#include "postgres/formats/working_set.hpp"
 
 namespace pg = matriarch::postgres;
 using matriarch::fuzz::expect;
@@ -76,6 +77,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const auto& plain : {pg::plain_from_stderr(text), pg::plain_from_csvlog(text), pg::plain_from_jsonlog(text)}) expect(plain.empty() || plain.ends_with('\n'));
   const auto refusal = pg::read_login_error(text);
   expect((refusal.sqlstate.empty() || refusal.sqlstate.size() == 5) && pg::causes_in(refusal.what).find('\n') == std::string::npos);
+  if (const auto set = pg::parse_working_set(text)) expect(pg::parse_working_set(pg::to_text(*set)).has_value());
   read_row(text);
   read_settings(text);
   return 0;

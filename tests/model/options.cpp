@@ -9,9 +9,13 @@ namespace takeover_model {
 namespace {
 
 constexpr std::pair<std::string_view, bool Options::*> kFaults[] = {
-    {"+older-copies", &Options::older_copies}, {"+late-acks", &Options::late_acknowledgements},
-    {"+late-sync", &Options::late_sync},       {"+pause", &Options::pause},
-    {"+cascade", &Options::cascade},           {"+later-key", &Options::later_key},
+    {"+older-copies", &Options::older_copies},
+    {"+late-acks", &Options::late_acknowledgements},
+    {"+late-sync", &Options::late_sync},
+    {"+pause", &Options::pause},
+    {"+cascade", &Options::cascade},
+    {"+later-key", &Options::later_key},
+    {"+yield", &Options::yield},
 };
 
 constexpr std::pair<std::string_view, Bug> kBugs[] = {
@@ -39,6 +43,8 @@ constexpr std::pair<std::string_view, Bug> kBugs[] = {
     {"names-before-record", Bug::kNamesBeforeRecord},
     {"names-during-unknown-write", Bug::kNamesDuringUnknownWrite},
     {"restart-without-names", Bug::kRestartWithoutNames},
+    {"yield-before-fetch", Bug::kYieldBeforeFetch},
+    {"promote-after-yield", Bug::kPromoteAfterYield},
 };
 
 [[noreturn]] void refuse(std::string_view word, const std::string& expected) {

@@ -33,6 +33,8 @@ enum class Bug {
   kNamesBeforeRecord,
   kNamesDuringUnknownWrite,
   kRestartWithoutNames,
+  kYieldBeforeFetch,
+  kPromoteAfterYield,
 };
 
 struct Options {
@@ -47,6 +49,7 @@ struct Options {
   bool pause = false;
   bool cascade = false;
   bool later_key = false;
+  bool yield = false;
   Bug bug = Bug::kNone;
 };
 

@@ -68,6 +68,24 @@ void claim_timeline(Steps& steps, NodeId id) {
   }
 }
 
+// The winner names standbys that have all its WAL. It then gives the key back, which is a stop here; or it is promoted
+// after all, for which it must write its own record again. Any node may be lost in between.
+void yield(Steps& steps, NodeId id) {
+  const State& now = steps.now;
+  if (now.key != id || now.sync.leader != id || now.sync.is_sealed()) return;
+  const NodeSet able = steps.those([&](const Node& node) {
+    return node.is_standby() && !node.is_incomplete &&
+           (node.wal.contains(now.nodes[id].wal) || steps.has(Bug::kYieldBeforeFetch));
+  });
+  for (int bits = 1; bits < steps.subsets(); ++bits) {
+    const NodeSet faster(bits);
+    if (!(faster - able).empty()) continue;
+    State& next = steps.add({.actor = id, .text = "yields to $", .set = faster});
+    steps.write_sync(next, {.leader = id, .record = {.voters = faster}, .fenced = now.sync.fenced}, id);
+    if (!steps.has(Bug::kPromoteAfterYield)) next.nodes[id].role = {.phase = Phase::kWon, .knows_version = true};
+  }
+}
+
 void promote(Steps& steps, NodeId id) {
   State& next = steps.add({id, "is promoted and writes a commit"});
   Node& node = next.nodes[id];
@@ -99,6 +117,7 @@ void promotion_steps(Steps& steps, NodeId id) {
     case Phase::kWon:
       return write_first_record(steps, id);
     case Phase::kRecorded:
+      if (steps.options.yield) yield(steps, id);
       return claim_timeline(steps, id);
     case Phase::kClaimed:
       return promote(steps, id);

@@ -48,7 +48,8 @@ void standby_steps(Steps& steps, NodeId id) {
     if (cut_from.contains(upstream)) continue;
     if (now.nodes[upstream].is_primary()) {
       follow_primary(steps, id, upstream);
-    } else if (steps.options.cascade && !now.sync.fenced.contains(upstream)) {
+    } else if ((steps.options.cascade || (steps.options.yield && now.key == upstream)) &&
+               !now.sync.fenced.contains(upstream)) {
       follow_standby(steps, id, upstream);
     }
   }

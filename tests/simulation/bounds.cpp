@@ -281,6 +281,95 @@ void replay_hangs(Act& act) {
   act.pass(Milliseconds(kLimit + 5'000));
   silence_at_most(act, Milliseconds(kLimit));
 }
+// The other standby receives late, so it lacks acknowledged commits when the primary is lost.
+struct SlowAndFast {
+  SimNode &primary, &slow, &fast;
+};
+SlowAndFast with_slow_replay(Act& act, Milliseconds lasting) {
+  SimNode& primary = act.primary();
+  const bool has_voters = !act.scene.raft.cluster()->sync.voters.empty();
+  SimNode& slow = act.standby(has_voters);
+  const auto is_third = [&](const auto& node) { return node.get() != &primary && node.get() != &slow; };
+  SimNode& fast = **std::ranges::find_if(act.scene.nodes, is_third);
+  act.scene.instance_of(slow).throttle_replay(100);
+  act.pass(lasting);
+  return {primary, slow, fast};
+}
+SlowAndFast primary_is_lost_beside_slow_replay(Act& act) {
+  const SlowAndFast nodes = with_slow_replay(act, Milliseconds(6'000));
+  act.scene.instance_of(nodes.fast).troubles().receives_late = Milliseconds(700);
+  act.pass(Milliseconds(1'000));
+  act.mark();
+  nodes.primary.power_cut();
+  act.scene.instance_of(nodes.fast).kill_receiver();
+  act.scene.instance_of(nodes.fast).troubles().receives_late = {};
+  return nodes;
+}
+template <int kLimit>
+void slow_replay_at_failover(Act& act) {
+  const SlowAndFast nodes = primary_is_lost_beside_slow_replay(act);
+  act.pass(Milliseconds(10'000));
+  act.expect(act.scene.leader() == &nodes.fast, "the faster standby does not lead");
+  silence_at_most(act, Milliseconds(kLimit));
+}
+// At any moment of the exchange. If the slow one is lost, it must come back unless it has named the other already.
+template <bool kFastIsLost>
+void standby_is_lost_while_yielding(Act& act) {
+  const SlowAndFast nodes = primary_is_lost_beside_slow_replay(act);
+  act.until("the slow standby has the lock", Milliseconds(5'000), [&] { return act.scene.leader() == &nodes.slow; });
+  act.pass(act.dice.between(Milliseconds(0), Milliseconds(600)));
+  SimNode& lost = kFastIsLost ? nodes.fast : nodes.slow;
+  lost.power_cut();
+  act.pass(Milliseconds(3'000));
+  lost.start_service();
+  nodes.primary.start_service();
+  act.pass(Milliseconds(10'000));
+  act.scene.instance_of(nodes.slow).troubles().slow_replay_at.reset();
+  act.measure(act.until_healed(Milliseconds(60'000)));
+}
+void slow_standby_is_replaced(Act& act) {
+  act.primary();
+  act.mark();
+  const SlowAndFast nodes = with_slow_replay(act, Milliseconds(20'000));
+  act.expect(act.scene.raft.cluster()->sync.voters == std::set{model::MemberName(nodes.fast.name())}, "the faster standby is not the synchronous one");
+  silence_at_most(act, Milliseconds(500));
+}
+void switchover_beside_slow_replay(Act& act) {
+  const SlowAndFast nodes = with_slow_replay(act, Milliseconds(6'000));
+  act.mark();
+  nodes.primary.ask({.kind = Kind::kWriteFailover, .body = {{"leader", nodes.primary.name()}}});
+  act.until_another_writes(nodes.primary, Milliseconds(8'000));
+  act.expect(act.scene.leader() == &nodes.fast, "the faster standby does not lead");
+}
+// Each burst slows both standbys, at rates that differ by up to a third.
+void bursts_for_an_hour(Act& act) {
+  act.primary();
+  auto voters = act.scene.raft.cluster()->sync.voters;
+  int moves = 0;
+  for (int burst = 0; burst < 40; ++burst) {
+    const int rate = static_cast<int>(act.dice.between(150, 900));
+    for (auto& instance : act.scene.instances) instance->throttle_replay(static_cast<std::uint64_t>(act.dice.between(rate, rate * 4 / 3)));
+    const Milliseconds lasts = act.dice.between(Milliseconds(5'000), Milliseconds(60'000));
+    act.pass(lasts);
+    for (auto& instance : act.scene.instances) instance->troubles().slow_replay_at.reset();
+    act.pass(Milliseconds(90'000) - lasts);
+    if (std::exchange(voters, act.scene.raft.cluster()->sync.voters) != voters) ++moves;
+  }
+  act.measure(Milliseconds(moves));
+  act.expect(moves <= 2, fmt::format("the synchronous role moved {} times", moves));
+}
+void long_promotion(Act& act) {
+  SimNode& primary = act.primary();
+  const auto timeline = act.scene.raft.cluster()->newest_timeline();
+  for (auto& instance : act.scene.instances) instance->throttle_replay(300);
+  act.pass(Milliseconds(15'000));
+  primary.power_cut();
+  act.pass(Milliseconds(70'000));
+  for (auto& instance : act.scene.instances) instance->troubles().slow_replay_at.reset();
+  act.until_another_writes(primary, Milliseconds(5'000));
+  act.expect(act.scene.raft.cluster()->newest_timeline().value == timeline.value + 1, "the promotion took more than one timeline");
+}
+
 // That it has given way before does not count, once another member has served.
 void replay_hangs_after_giving_way(Act& act) {
   SimNode& first = act.primary();
@@ -339,6 +428,15 @@ const std::vector<Script>& bounds() {
       {"replay_has_hung", "the other standby was made synchronous, and the failover is as fast as ever", synchronous, replay_hangs<20'000, 3'500>},
       {"replay_hangs_at_failover", "another leads within 25 s", synchronous, replay_hangs<1'000, 25'000>},
       {"replay_hangs_after_giving_way", "the same on a member that has given way a minute ago", synchronous, replay_hangs_after_giving_way},
+      {"slow_replay_at_failover", "a faster standby fetches what it lacks, and leads within 5 s", synchronous, slow_replay_at_failover<5'000>},
+      {"slow_replay_in_quorum", "the same in a quorum", quorum, slow_replay_at_failover<7'000>},
+      {"slow_replay_asynchronously", "and without a synchronous mode", asynchronous, slow_replay_at_failover<6'000>},
+      {"fast_standby_is_lost_while_yielding", "nothing is lost", synchronous, standby_is_lost_while_yielding<true>},
+      {"slow_standby_is_lost_while_yielding", "nothing is lost", synchronous, standby_is_lost_while_yielding<false>},
+      {"slow_standby_is_replaced", "the faster one is synchronous within 20 s, and nobody notices", synchronous, slow_standby_is_replaced},
+      {"switchover_beside_slow_replay", "it goes to the faster standby", synchronous, switchover_beside_slow_replay},
+      {"bursts_for_an_hour", "they move the synchronous role at most twice", synchronous, bursts_for_an_hour},
+      {"long_promotion", "it uses one timeline, however long replay takes", synchronous, long_promotion},
       {"all_standbys_refuse", "the former primary leads again within 20 s", synchronous, no_standby_is_promoted<&Troubles::pre_promote_fails, 20'000>},
       {"only_standby_hangs", "the same within 30 s", synchronous, only_standby_hangs},
       {"unfit_before_a_scheduled_switchover", "the primary hands over within 8 s", synchronous, refuses_commits_before_a_scheduled_switchover},

@@ -55,6 +55,23 @@ void hanging_promotion(Scene& scene, Random& dice) {
 void hanging_pre_promote(Scene& scene, Random& dice) {
   trouble(scene, dice, scene.some_node(dice), "pre_promote hangs", [](Troubles& t) { t.pre_promote_hangs = true; }, [](Troubles& t) { t.pre_promote_hangs = false; }, kLonger);
 }
+// Mostly on the next primary, and often the primary is lost once a backlog has built up.
+void slow_replay(Scene& scene, Random& dice) {
+  const auto is_next = [&](const auto& node) { return scene.raft.cluster()->sync.is_voter(model::MemberName(node->name())); };
+  const auto next = std::ranges::find_if(scene.nodes, is_next);
+  SimNode& node = next != scene.nodes.end() && dice.chance(0.7) ? **next : scene.some_node(dice);
+  const auto rate = static_cast<std::uint64_t>(dice.between(100, 1'500));
+  trouble(scene, dice, node, fmt::format("replays {} bytes a second", rate), [&](Troubles&) { scene.instance_of(node).throttle_replay(rate); },
+          [](Troubles& t) { t.slow_replay_at.reset(); }, kLonger);
+  SimNode* primary = scene.leader();
+  if (primary == nullptr || dice.chance(0.4)) return;
+  const Milliseconds lost_after = dice.between(Milliseconds(2'000), Milliseconds(10'000));
+  scene.after(lost_after, [&scene, primary] {
+    scene.say(-1, primary->name() + ": power cut");
+    primary->power_cut();
+  });
+  scene.after(lost_after + dice.between(kShort, kLong), [primary] { primary->start_service(); });
+}
 void hanging_replay(Scene& scene, Random& dice) {
   SimNode& node = scene.some_node(dice);
   trouble(scene, dice, node, "replay hangs", [&](Troubles&) { scene.instance_of(node).hang_replay(); }, [](Troubles& t) { t.replay_hangs_at.reset(); }, kLonger);
@@ -303,6 +320,7 @@ const std::vector<Fault>& postgres_faults() {
       {"slow pre_promote", slow_pre_promote},
       {"hanging pre_promote", hanging_pre_promote},
       {"hanging replay", hanging_replay},
+      {"slow replay", slow_replay},
       {"refused commits", refused_commits},
       {"lost large packets", lost_large_packets},
       {"lagging standby", lagging_standby},

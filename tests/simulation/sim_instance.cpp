@@ -147,6 +147,7 @@ void SimInstance::sigkill_postmaster() {
 void SimInstance::drop_connections() {
   troubles_.reader_holds_replay_at.reset();
   troubles_.replay_hangs_at.reset();
+  troubles_.slow_replay_at.reset();
   if (troubles_.refuses_commits == model::TroubleKind::kSharedMemoryLost) troubles_.refuses_commits.reset();
   troubles_.consumer_holds_stop = troubles_.session_is_stuck = false;
   waiters_.clear();
@@ -180,11 +181,27 @@ void SimInstance::freeze(bool frozen) {
 }
 
 void SimInstance::hold_replay() {
-  if (accepts_connections() && in_recovery_ && !replay_is_held()) troubles_.reader_holds_replay_at = disk_.position.lsn;
+  if (accepts_connections() && in_recovery_ && !replay_is_held()) troubles_.reader_holds_replay_at = has_backlog() ? replayed().value : disk_.position.lsn;
 }
 
 void SimInstance::hang_replay() {
   if (accepts_connections() && in_recovery_ && !has_unread_wal()) troubles_.replay_hangs_at = replayed().value;
+}
+
+void SimInstance::throttle_replay(std::uint64_t bytes_per_second) {
+  if (!accepts_connections() || !in_recovery_ || has_unread_wal()) return;
+  troubles_.slow_replay_at = replayed().value;
+  replay_a_little(std::max<std::uint64_t>(bytes_per_second / 20, 1), ++throttles_);
+}
+
+void SimInstance::replay_a_little(std::uint64_t bytes, std::uint64_t throttle) {
+  after(Milliseconds(50), Milliseconds(50), [this, bytes, throttle] {
+    auto& at = troubles_.slow_replay_at;
+    if (!in_recovery_) at.reset();
+    if (!at || throttle != throttles_) return;
+    if (!replay_is_held() && !replay_hangs()) at = std::min(*at + bytes, disk_.position.lsn);
+    replay_a_little(bytes, throttle);
+  });
 }
 
 void SimInstance::free_replay() {
@@ -195,12 +212,12 @@ void SimInstance::promote(std::uint32_t timeline) {
   if (process_ != Process::kRunning || !in_recovery_ || promoting_) return;
   promoting_ = true;
   // What is left to be replayed comes first, and nothing takes the signal back.
-  const bool has_backlog = replays_slowly_ && world_.random().chance(0.5);
-  after(Milliseconds(has_backlog ? 10'000 : 20), Milliseconds(has_backlog ? 60'000 : 140), [this, timeline] { end_recovery(timeline); });
+  const bool takes_long = replays_slowly_ && world_.random().chance(0.5);
+  after(Milliseconds(takes_long ? 10'000 : 20), Milliseconds(takes_long ? 60'000 : 140), [this, timeline] { end_recovery(timeline); });
 }
 
 void SimInstance::end_recovery(std::uint32_t timeline) {
-  if (replay_is_held() || replay_hangs() || troubles_.recovery_end_hangs || waits_for_archive()) return after(Milliseconds(20), Milliseconds(40), [this, timeline] { end_recovery(timeline); });
+  if (replay_is_held() || replay_hangs() || has_backlog() || troubles_.recovery_end_hangs || waits_for_archive()) return after(Milliseconds(20), Milliseconds(40), [this, timeline] { end_recovery(timeline); });
   promoting_ = false;
   in_recovery_ = false;
   leave_upstream(Milliseconds(1));
@@ -262,7 +279,7 @@ void SimInstance::put_back(const Disk& copy) {
 void SimInstance::reconnect() {
   if (!in_recovery_ || process_ != Process::kRunning || troubles_.receiver_lingers) return;
   // The startup process ends the receiver, and reads no configuration while it waits for a lock.
-  if (replay_is_held() && is_streaming()) return after(kLookAgain, kLookAgain, [this] { reconnect(); });
+  if ((replay_is_held() || has_backlog()) && is_streaming()) return after(kLookAgain, kLookAgain, [this] { reconnect(); });
   leave_upstream(Milliseconds(1));
   try_to_stream();
 }
@@ -270,7 +287,7 @@ void SimInstance::reconnect() {
 void SimInstance::end_receiver() {
   after(Milliseconds(1), Milliseconds(world_.random().chance(0.2) ? 400 : 10), [this] {
     if (disk_.upstream) return;
-    if (replay_is_held() || troubles_.receiver_lingers) return end_receiver();
+    if (replay_is_held() || has_backlog() || troubles_.receiver_lingers) return end_receiver();
     leave_upstream(Milliseconds(1));
   });
 }
@@ -287,7 +304,7 @@ bool SimInstance::waits_for_archive() {
 bool SimInstance::may_connect() {
   constexpr Milliseconds kRetryInterval{5'000};  // wal_retrieve_retry_interval
   const bool sleeps = world_.now() >= skips_archive_until_ && world_.now() < connected_at_ + kRetryInterval;
-  if (replay_is_held() || replay_hangs() || has_unread_wal() || sleeps || waits_for_archive()) return false;
+  if (replay_is_held() || replay_hangs() || has_backlog() || has_unread_wal() || sleeps || waits_for_archive()) return false;
   connected_at_ = world_.now();
   return true;
 }
@@ -417,6 +434,7 @@ std::vector<model::WalSender> SimInstance::wal_senders() const {
   for (const auto& [standby, sender] : senders_) {
     model::WalSender row{.pid = ++pid, .application_name = model::MemberName(names_.name_of(standby))};
     row.write = row.flush = row.replay = model::Lsn{sender.flush};
+    if (const SimInstance& other = *all_[static_cast<std::size_t>(standby)]; other.has_backlog()) row.replay = std::min(row.replay, other.replayed());
     row.slot = sender.slot;
     if (const auto own = priorities.find(standby); own != priorities.end()) {
       const auto rank = std::ranges::count_if(priorities, [&](const auto& other) { return std::pair(other.second, other.first) <= std::pair(own->second, own->first); });

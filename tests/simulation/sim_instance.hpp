@@ -42,6 +42,7 @@ struct Troubles {
   bool pre_promote_fails = false;   // the site's script says no
   bool pre_promote_is_slow = false, pre_promote_hangs = false;
   std::optional<std::uint64_t> replay_hangs_at;  // until the server ends: it receives, but no promotion ends
+  std::optional<std::uint64_t> slow_replay_at;   // the same, but it creeps on; and no receiver starts or ends while it is behind
   std::optional<model::TroubleKind> refuses_commits;  // the server runs on, as with a tablespace that is full
   bool loses_large_packets = false;              // no WAL leaves it
   bool replay_is_paused = false;    // by the server itself, because of a parameter
@@ -115,7 +116,10 @@ class SimInstance {
   bool replay_is_held() const { return in_recovery_ && troubles_.reader_holds_replay_at; }
   bool replay_hangs() const { return in_recovery_ && troubles_.replay_hangs_at; }
   void hang_replay();
+  void throttle_replay(std::uint64_t bytes_per_second);
+  bool has_backlog() const { return in_recovery_ && troubles_.slow_replay_at && *troubles_.slow_replay_at < disk_.position.lsn; }
   model::Lsn replayed() const {
+    if (has_backlog()) return {*troubles_.slow_replay_at};
     return {replay_is_held() ? *troubles_.reader_holds_replay_at : replay_hangs() ? *troubles_.replay_hangs_at : shown().value};
   }
   // After a crash a standby answers before it has replayed all that is on its disk, and shows no more than that.
@@ -149,7 +153,8 @@ class SimInstance {
   void reload();                         // takes the sync names of the disk into force, process by process
   void reconnect();                      // to the upstream that is on the disk
   void end_receiver();                   // of an upstream that was taken away, once replay has run out of WAL
-  bool awaits_wal_without_receiver() const { return accepts_connections() && in_recovery_ && !disk_.upstream && !is_streaming() && !replay_is_held() && !has_unread_wal(); }
+  bool awaits_wal_without_receiver() const { return accepts_connections() && in_recovery_ && !disk_.upstream && !is_streaming() && !replay_is_held() && !has_unread_wal() && !has_backlog(); }
+  void kill_receiver() { leave_upstream(Milliseconds(1)); }
   void skip_archive(Milliseconds time) { skips_archive_until_ = world_.now() + time; }  // and make no pause between attempts to stream
   void freeze(bool frozen);              // SIGSTOP of all its processes
   void power_cut();
@@ -180,6 +185,7 @@ class SimInstance {
   void after(Milliseconds low, Milliseconds high, std::function<void()> action);
   void say(std::string event);
   void finish_stop();
+  void replay_a_little(std::uint64_t bytes, std::uint64_t throttle);
   void die(bool backends_survive);
   void drop_connections();
   void try_to_stream();
@@ -222,6 +228,7 @@ class SimInstance {
   Instant started_at_{}, ended_at_{};
   Instant reads_wal_until_{};
   std::uint64_t unread_ = 0;
+  std::uint64_t throttles_ = 0;       // counts the calls of throttle_replay
   Instant skips_archive_until_{}, connected_at_{};
   std::optional<Instant> asks_archive_since_;
   bool restores_ = false;             // a file is on its way from the archive

@@ -346,6 +346,7 @@ model::PeerStatus SimNode::status_for_peers() const {
     status.tags.custom = tags_;
     return status;
   }
+  if (const auto last = snapshot(); last && status.replay) status.replay->takes = last->seen.postgres.replay_takes;
   if (instance.replay_is_held()) status.replay->hold = model::ReplayHold::kSessions;
   if (const auto last = snapshot(); last && last->seen.dynamic().synchronous()) {
     const model::PostgresNode live{.lsn = status.lsn, .replica_timeline = status.timeline, .postmaster_start_time = fmt::format("start {}", instance.postmaster())};

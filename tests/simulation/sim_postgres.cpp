@@ -96,6 +96,7 @@ void SimPostgres::watch_replay(model::PostgresNode& node) {
   if (!instance().replay_hangs() && !instance().troubles().recovery_end_hangs) ++work_of_replay_;
   if (standstill_.look(node)) standstill_.note_work(node, work_of_replay_);
   node.startup_worked_at = standstill_.worked_at();
+  node.replay_takes = replay_rate_.estimate(node, false);
   replace_troubles(node.troubles, model::Topic::kReplay, {{model::TroubleKind::kReplayStands, standstill_.stands(node) ? "its replay stands still" : ""}});
 }
 
@@ -141,7 +142,7 @@ void SimPostgres::look() {
     node->received_timeline = instance().is_streaming() ? timeline : model::Timeline{};
     node->replayed = node->is_primary ? model::Lsn{} : instance().replayed();
     node->replay_hold = instance().replay_is_held() ? model::ReplayHold::kSessions : model::ReplayHold::kNothing;
-    if (instance().replay_is_held() || node->may_have_unread_wal) node->replay_busy_at = clock_.now();
+    if (instance().replay_is_held() || instance().has_backlog() || node->may_have_unread_wal) node->replay_busy_at = clock_.now();
     const bool has_streamed = instance().is_streaming() || node->received.known();
     node->received = has_streamed && !node->is_primary ? node->lsn : model::Lsn{};
     node->replication_state = instance().is_streaming()                             ? model::ReplicationState::kStreaming
@@ -562,7 +563,14 @@ asio::awaitable<PostgresResult<void>> SimPostgres::cut_stream() {
   co_await takes(Milliseconds(20), Milliseconds(30));  // after a change of the upstream that was asked for before
   instance().disk().upstream.reset();
   instance().end_receiver();
-  auto is_cut = [this] { return bugs_.cut_without_proof || instance().awaits_wal_without_receiver(); };
+  // The second proof of postgres/lifecycle/takeover.cpp.
+  auto is_cut = [this, replayed = model::Lsn{}, positions = 0]() mutable {
+    if (bugs_.cut_without_proof || instance().awaits_wal_without_receiver()) return true;
+    if (!instance().accepts_connections() || !instance().has_backlog() || instance().disk().upstream) return false;
+    if (std::exchange(replayed, instance().replayed()) == instance().replayed() || ++positions < 3) return false;
+    instance().kill_receiver();
+    return true;
+  };
   const bool is_proven = co_await until(std::move(is_cut), Milliseconds(1'000));
   look();
   if (!is_proven || seen_->query_failed) co_return failed("replay has not run out of WAL");

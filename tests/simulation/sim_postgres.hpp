@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "ports/postgres.hpp"
+#include "postgres/formats/replay_rate.hpp"
 #include "postgres/formats/slot_plan.hpp"
 #include "postgres/formats/standstill.hpp"
 #include "simulation/sim_instance.hpp"
@@ -122,6 +123,7 @@ class SimPostgres : public ports::Postgres {
   std::shared_ptr<const model::Settings> settings_;
   model::Instant disk_stalls_since_{};
   postgres::Standstill standstill_;
+  postgres::ReplayRate replay_rate_;
   std::uint64_t work_of_replay_ = 0;
   std::shared_ptr<const model::PostgresNode> seen_ = std::make_shared<model::PostgresNode>();
   std::function<void(std::string)> changed_;

@@ -63,6 +63,14 @@ void trust_restarted(Observation& seen) {
   for (auto& [name, answer] : seen.peers) answer.is_complete = true;
 }
 
+// Of a winner that replays slowly, and looks for a faster standby.
+void overlook_missing_wal(Observation& seen) {
+  if (!seen.has_lock() || seen.postgres.is_primary) return;
+  for (auto& [name, answer] : seen.peers) {
+    if (answer.replay) answer.lsn = answer.replay->position = std::max(answer.lsn, seen.postgres.lsn);
+  }
+}
+
 // ---- the cut ----
 
 void follow_fenced(const Observation& seen, Decision& decision) {
@@ -122,6 +130,8 @@ std::vector<NamedBug> takeover_bugs() {
        seeing(overlook_who_is_ahead)},
       {"restarted-standby-votes", "a server that is not complete votes in a take-over", kByAStory,
        seeing(trust_restarted)},
+      {"yields-too-early", "a slow winner names a faster standby that lacks some of its WAL", kByChance,
+       seeing(overlook_missing_wal)},
       {"cut-without-proof", "a reload counts as the cut", kByAStory, {.postgres = {.cut_without_proof = true}}},
       {"cut-undone", "a standby that has voted follows the fenced primary again", kByChance,
        doing(reconnect_after_cut)},

@@ -182,6 +182,24 @@ class HangingReplay(Ailment):
         self.host.type("pkill -CONT -f 'postgres: .*[s]tartup'", may_fail=True, quiet=True)
 
 
+class SlowReplay(Ailment):
+    """It replays for a moment four times a second, and has 100 MB of WAL before it."""
+
+    TITLE, NAMED, OF = "replay is slow", "to replay", ("next",)
+    STARTUP = "'postgres: .*[s]tartup'"
+
+    def prepare(self, primary):
+        self.primary = primary
+
+    def strike(self):
+        loop = "while kill -STOP $0; do sleep 0.25; kill -CONT $0; sleep 0.001; done"
+        self.host.type(f"systemd-run -qGu slow-replay sh -c '{loop.replace('$', '$$')}' $(pgrep -f {self.STARTUP})", quiet=True)
+        sql(self.primary, "CREATE TABLE backlog AS SELECT generate_series(1, 1500000); DROP TABLE backlog")
+
+    def mend(self):
+        self.host.type(f"systemctl stop slow-replay; pkill -CONT -f {self.STARTUP}", may_fail=True, quiet=True)
+
+
 class RefusedPromotion(Ailment):
     """The script has been there for long, and works until the day on which it is needed."""
 
@@ -264,4 +282,4 @@ class UsedUpTransactionIds(Ailment):
 
 
 AILMENTS = (NoInodes, NoRoom, FullTablespace, HangingTablespace, LostSharedMemory, NoProcesses, LostLargePackets, MissingLocale, HangingReplay,
-            RefusedPromotion, HangingPromotion, UsedUpTransactionIds)
+            SlowReplay, RefusedPromotion, HangingPromotion, UsedUpTransactionIds)

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "checks/failover_time.hpp"
 #include "checks/other_site.hpp"
 #include "checks/outlook.hpp"
 #include "checks/promise.hpp"
@@ -99,8 +100,12 @@ std::string who_takes_over(const Look& look) {
                          candidate.loss_bytes ? fmt::format(" ({} behind)", bytes_text(*candidate.loss_bytes)) : "");
   }
   const std::string when = takeover_time(look.facts, look.dynamic);
-  if (when.empty()) return fmt::format("{}; after the ttl of {}", ready, seconds_text(look.dynamic.timing.ttl));
-  return ready + (when.starts_with("after") ? "; take-over is on, " : "; ") + when;
+  if (when.empty())
+    ready += "; after the ttl of " + seconds_text(look.dynamic.timing.ttl);
+  else
+    ready += (when.starts_with("after") ? "; take-over is on, " : "; ") + when;
+  const auto expected = failover_time(look.facts, look.candidates);
+  return expected ? ready + "; writes resume in " + to_text(*expected) : ready;
 }
 
 std::string why_nobody_takes_over(const Look& look) {
@@ -210,6 +215,7 @@ Promise failover_promise() {
                          {"Nothing would hold that standby up.",
                           {"store_takes_no_writes", "agent_stuck", "replay_paused", "standby_behind", "script_missing"},
                           Whose::kSuccessor},
+                         {"Detection, replay and promotion fit into `matriarch.failover.target`.", {"failover_slow"}},
                          {"It is fit to serve.", {"standby_unfit"}, Whose::kSuccessor}},
           .evidence = {{"That standby answers.", "each member's API", nobody_is_ready}},
           .sentence = who_takes_over,

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "checks/failover_time.hpp"
 #include "checks/outlook.hpp"
 #include "checks/reach.hpp"
 #include "checks/rows/rows.hpp"
@@ -105,6 +106,32 @@ Findings no_takeover(const Look& look) {
   return findings;
 }
 
+Findings failover_is_slow(const Look& look) {
+  const auto expected = failover_time(look.facts, look.candidates);
+  if (!expected || expected->total() <= failover_target(look.dynamic, *expected)) return {};
+  Finding finding{.text = fmt::format("a failover would take {} (target: {})", to_text(*expected),
+                                      rough_time_text(failover_target(look.dynamic, *expected)))};
+  if (expected->replay > expected->detection)
+    finding.about = {expected->slowest};
+  else
+    finding.next =
+        Steps{{"detect a failure sooner (/usr/share/doc/matriarch/takeover.md)", "or raise matriarch.failover.target"}};
+  return {finding};
+}
+
+std::string replays_slowly(const Look& look, const MemberFacts& member) {
+  const model::Milliseconds takes = replay_time_of(member.live);
+  const bool is_slow = member.stored.notes.replay_seconds > 0 && takes > look.dynamic.failover_target;
+  if (!is_slow || member.stored.tags.nofailover() || look.facts.leads(member)) return {};
+  return fmt::format("needs about {} to replay the {} of WAL that it has received", rough_time_text(takes),
+                     bytes_text(model::bytes_behind(member.live.replayed, member.live.received)));
+}
+
+std::string cache_is_not_warmed(const Look&, const MemberFacts& member) {
+  const auto& warmth = member.live.warmth;
+  return warmth && !warmth->error.empty() ? "cannot keep its cache warm: " + warmth->error : "";
+}
+
 Findings takeover_would_help(const Look& look) {
   const auto ttl = std::chrono::duration_cast<std::chrono::seconds>(look.dynamic.timing.ttl).count();
   const auto could = [](const MemberFacts& member) {
@@ -188,6 +215,21 @@ std::vector<Check> failover_rows() {
        "Take-over is on, but a failover would wait for the lease.",
        {"mend the condition above", "/usr/share/doc/matriarch/takeover.md"},
        with_store(no_takeover)},
+      {"failover_slow",
+       Verdict::kWarn,
+       "the expected time of a failover",
+       "A failover would take longer than matriarch.failover.target.",
+       {"give the standbys faster disks or more memory, or reduce the write load",
+        "/usr/share/doc/matriarch/failover-time.md"},
+       with_store(failover_is_slow)},
+      {"replay_slow", Verdict::kWarn, "each standby's replay rate",
+       "A standby needs longer than matriarch.failover.target to replay its WAL.",
+       Step{"check its disk for an IOPS limit or other load", "/usr/share/doc/matriarch/failover-time.md"}.on_member(),
+       of_each_member(replays_slowly)},
+      {"cache_not_warmed", Verdict::kWarn, "each standby's cache warming",
+       "A standby cannot fetch or read the primary's working set.",
+       Step{"fix the cause above", "or set matriarch.warm_cache=false"}.on_member(),
+       of_each_member(cache_is_not_warmed)},
       {"takeover_off", Verdict::kWarn, "whether a take-over would help",
        "A failover waits for a long lease, and need not.",
        Step::command("{matriarch} edit-config {cluster} -s matriarch.failover.takeover=true",

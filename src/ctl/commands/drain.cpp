@@ -1,6 +1,7 @@
 // drain: this host waits for its turn, and hands over what it does for the cluster, so that it may go down.
 
 #include "client/drain.hpp"
+#include "client/successor.hpp"
 #include "ctl/asking/durations.hpp"
 #include "ctl/asking/maintenance_note.hpp"
 #include "ctl/commands/commands.hpp"
@@ -12,13 +13,15 @@ namespace matriarch::ctl {
 
 int run_drain(Context& context, Words words) {
   bool ends = false;
-  std::optional<std::string> timeout;
+  std::optional<std::string> timeout, warm_timeout;
   AnnouncedMaintenance announced;
   Tally tally(context);
   Arguments arguments(context, "",
                       "Wait until this host may go down, and hand over what it does for the cluster "
                       "(/usr/share/doc/matriarch/patch-night.md). Exit code: 0 it may, 1 refused, 4 not in time");
   arguments.option("--timeout", timeout, "How long to wait for the others (default 1h)", "DURATION")
+      .option("--warm-timeout", warm_timeout,
+              "How long the next primary may warm its cache first (default 5m; 0 skips that)", "DURATION")
       .flag("--end", ends, "Take part again without a reboot");
   announced.add_to(arguments);
   arguments.parse(std::move(words));
@@ -37,11 +40,12 @@ int run_drain(Context& context, Words words) {
   note();  // a wrong option is refused before the wait
   const std::string cluster = context.cluster_name(std::nullopt);
   const auto patience = duration_of(arguments, "--timeout", timeout, std::chrono::hours(1));
+  const auto warm_within = duration_of(arguments, "--warm-timeout", warm_timeout, client::kWarmWithin);
   return tally.carry_out(cluster, [&] {
     if (ends)
       client::end_drain(context, tally);
     else
-      client::drain(context, tally, note, patience);
+      client::drain(context, tally, note, patience, warm_within);
     return 0;
   });
 }

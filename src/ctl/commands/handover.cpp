@@ -5,6 +5,7 @@
 
 #include "checks/reach.hpp"
 #include "client/configuring/read_only.hpp"
+#include "client/successor.hpp"
 #include "ctl/asking/arguments.hpp"
 #include "ctl/asking/durations.hpp"
 #include "ctl/asking/interrupt.hpp"
@@ -33,6 +34,8 @@ struct Handover {
   bool force = false, make_synchronous = false, risks_two_primaries = false;
   std::string old_leader = {};      // empty: nobody led
   model::Milliseconds patience{0};  // with the promotion
+  std::optional<std::string> warm_timeout = {};
+  model::Milliseconds warm_within{0};
   bool is_switchover() const { return action == "switchover"; }
   std::string title() const { return is_switchover() ? "Switchover" : "Failover"; }
 };
@@ -295,11 +298,13 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
   if (order.is_switchover()) refuse_loss_of(tally.details.at("unkept_slots").as_array());
   tally.details["unlogged_tables"] = client::tell_unlogged_tables(context, *cluster);
   confirm_handover(context, *cluster, cluster_name, order, time);
+  if (order.is_switchover() && !time && !order.site) client::warm_successor(context, *cluster, order.candidate.value_or(""), order.warm_within);
   say_on_interrupt("The request was sent and goes on; watch it with `list` or `topology`.\n");
   const auto sent = send(tally, *cluster, order, body_of(order, time));
   say_on_interrupt(nullptr);
   if (!sent) {
     tally.details["would_end"] = tell_sessions_in_the_way(context, *cluster, order.candidate.value_or(""));
+    if (order.is_switchover() && !time && !order.site) tally.details["expected"] = client::tell_switchover_time(context, cluster_name, order.candidate.value_or(""));
     return 0;
   }
   const auto& answer = *sent;
@@ -317,6 +322,7 @@ int run_handover(Context& context, Tally& tally, Arguments& arguments, Words wor
   arguments.flag("--force", order.force, "Do not ask for confirmation at any point").rest(names);
   arguments.parse(std::move(words));
   order.patience = duration_of(arguments, "--timeout", timeout, std::chrono::seconds(context.strict() ? 60 : 10));
+  order.warm_within = duration_of(arguments, "--warm-timeout", order.warm_timeout, context.strict() ? client::kWarmWithin : model::Milliseconds(0));
   if (order.site && order.site->empty()) arguments.fail("--site wants a name.");
   if (order.is_switchover() && order.site && order.candidate) arguments.fail("--site does not go with --candidate.");
   const auto cluster_name = context.cluster_in(names);
@@ -332,7 +338,8 @@ int run_switchover(Context& context, Words words) {
   arguments.option("--leader,--primary", order.leader, "The name of the current leader")
       .option("--candidate", order.candidate, "The name of the candidate")
       .option("--site", order.site, "The site of the new leader, in place of a candidate")
-      .option("--scheduled", order.scheduled, "Timestamp of a scheduled switchover in unambiguous format (e.g. ISO 8601)");
+      .option("--scheduled", order.scheduled, "Timestamp of a scheduled switchover in unambiguous format (e.g. ISO 8601)")
+      .option("--warm-timeout", order.warm_timeout, "How long the candidate may warm its cache first (default 5m; 0 skips that)", "DURATION");
   return run_handover(context, tally, arguments, std::move(words), order);
 }
 

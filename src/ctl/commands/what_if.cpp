@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include "checks/failover_time.hpp"
 #include "checks/outlook.hpp"
 #include "checks/takeover_time.hpp"
 #include "checks/words.hpp"
@@ -73,6 +74,14 @@ std::string writes_text(const Facts& facts, const Outlook& outlook) {
                      at_once ? "" : "for 15 s more because too few servers are complete, ");
 }
 
+std::optional<checks::FailoverTime> expected_time(const Facts& facts, const Outlook& outlook, const std::set<std::string>& down) {
+  std::vector<std::string> winners;
+  for (const Expectation& member : outlook.members) {
+    if (member.leads && !member.awaits_absent && !outlook.lost_leader.empty() && !outlook.commits_wait) winners.push_back(member.name);
+  }
+  return checks::failover_time(facts, winners, down);
+}
+
 std::string loss_text(const Outlook& outlook, const checks::Statement& commits) {
   if (outlook.may_lack_commits && !outlook.loss_bytes) return "confirmed commits may be lost, if a failover is forced";
   if (outlook.lost_leader.empty() || !outlook.loss_bytes) return {};
@@ -106,6 +115,7 @@ int run_what_if(Context& context, Words words) {
   const checks::Judgement judgement = judge(facts, context.program_in_advice());
   const checks::Statement& commits = judgement.promise("commits");
   const std::string writes = writes_text(facts, outlook), lost = loss_text(outlook, commits);
+  const auto expected = expected_time(facts, outlook, down);
   if (context.answers_in_json()) {
     json::object document = context.begin_document("what-if", cluster_name);
     document["down"] = json::array(down.begin(), down.end());
@@ -116,6 +126,7 @@ int run_what_if(Context& context, Words words) {
     document["may_lose_confirmed_commits"] = outlook.may_lack_commits || (!outlook.lost_leader.empty() && !commits.is_kept());
     document["promises_now"] = promises_json(judgement);
     document["writes"] = writes;
+    document["expected_seconds"] = expected ? json::value(std::chrono::duration<double>(expected->total()).count()) : json::value(nullptr);
     document["loss_bytes"] = outlook.loss_bytes && !outlook.is_synchronous ? json::value(*outlook.loss_bytes) : json::value(nullptr);
     context.print_json(document);
     return 0;
@@ -123,6 +134,7 @@ int run_what_if(Context& context, Words words) {
   for (const auto& member : outlook.members) fmt::print(context.out(), "{}  {:<11} {}{}\n", member.name, member.leads ? "leads" : "does not", member.says, member.rule == "-" ? "" : " [" + member.rule + "]");
   if (std::ranges::count(outlook.members, true, &Expectation::leads) > 1) fmt::print(context.out(), "only one leads: the first of these to take the lock\n");
   fmt::print(context.out(), "writes   {}\n", writes);
+  if (expected) fmt::print(context.out(), "time     {}\n", to_text(*expected));
   if (!lost.empty()) fmt::print(context.out(), "lost     {}\n", lost);
   for (const std::string& line : outlook.lost_leader.empty() ? std::vector<std::string>() : reservations_of(judgement)) fmt::print(context.out(), "{}\n", model::on_one_line(line));
   if (down != named && !facts.store_members) fmt::print(context.out(), "store    is taken to keep its majority: where its servers are is not known here\n");

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "checks/consumers.hpp"
+#include "checks/failover_time.hpp"
 #include "checks/operation.hpp"
 #include "checks/words.hpp"
 #include "client/configuring/read_only.hpp"
@@ -193,6 +194,8 @@ std::string notes_of(const Facts& facts, const MemberFacts& member, const Judgem
   const auto read_only = client::has_taken_read_only(member.stored) ? client::read_only_members(facts.cluster) : decltype(model::DynamicSettings::read_only)();
   if (read_only.contains(member.stored.name)) add(read_only_note(member, read_only.at(member.stored.name)));
   else if (member.stored.tags.nofailover()) add("nofailover");
+  if (const auto takes = replay_time_of(member.live); takes >= std::chrono::seconds(1)) add(checks::rough_time_text(takes) + " to replay");
+  if (const auto& warmth = member.live.warmth; warmth && warmth->working_set_bytes > 0) add(fmt::format("cache {}% warm", warmth->percent()));
   if (member.live.pending_restart) add("pending restart");
   if (const auto upstream = member.stored.tags.replicatefrom()) add("follows " + upstream->text);
   if (const auto& task = model::object_at(member.live.own, "task"); !task.empty()) {
@@ -266,6 +269,8 @@ void add_steps(const std::vector<checks::Advice>& all, json::object& document) {
 
 json::value lsn_or_null(model::Lsn lsn) { return lsn.known() ? json::value(model::format_lsn(lsn)) : json::value(nullptr); }
 
+json::value in_seconds(model::Milliseconds time) { return std::chrono::duration<double>(time).count(); }
+
 json::object member_json(const Facts& facts, const MemberFacts& member, const Judgement& judgement) {
   const auto& live = member.live;
   json::object row{{"name", member.name}, {"role", to_text(member.view.role)}, {"state", or_null(live.there ? state_text(member) : member.view.state)}};
@@ -275,6 +280,8 @@ json::object member_json(const Facts& facts, const MemberFacts& member, const Ju
   row["receive_lsn"] = lsn_or_null(live.received);
   row["replay_lsn"] = lsn_or_null(live.replayed);
   row["receive_lag_bytes"] = nullptr;
+  row["replay_seconds"] = live.has_positions && live.in_recovery ? in_seconds(replay_time_of(live)) : json::value(nullptr);
+  row["cache"] = live.warmth ? json::value(model::encode(*live.warmth)) : json::value(nullptr);
   row["live"] = live.there;
   row["lost"] = false;
   row["last_seen"] = live.there ? json::value(model::format_timestamp(facts.at)) : json::value(nullptr);
@@ -451,6 +458,9 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   const auto* best = judgement.candidates.empty() ? nullptr : &judgement.candidates.front();
   document["failover"] = {{"possible", judgement.failover_is_ready}, {"best", best ? json::value(best->name) : json::value(nullptr)},
                           {"loss_bytes", best && best->loss_bytes ? json::value(*best->loss_bytes) : json::value(nullptr)}};
+  const auto expected = checks::failover_time(facts, judgement.candidates);
+  document["failover"].get_object()["successor"] = or_null(expected ? expected->successor : "");
+  document["failover"].get_object()["expected_seconds"] = expected ? in_seconds(expected->total()) : json::value(nullptr);
   json::array members;
   for (const auto& member : facts.members) members.push_back(member_json(facts, member, judgement));
   for (const auto& member : facts.lost) members.push_back(lost_member_json(facts, member, judgement));

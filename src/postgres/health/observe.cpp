@@ -110,6 +110,12 @@ asio::awaitable<void> note_running_primary(std::shared_ptr<Site> site) {
   if (!noted) site->warn(noted.error().what);
 }
 
+asio::awaitable<void> follow_backlog(std::shared_ptr<Site> site) {
+  co_await sleep_for(model::Milliseconds(500));
+  site->observed.follows_backlog = false;
+  co_await refresh_after(site, "replay has a backlog");
+}
+
 void watch_replay(Site& site) {
   Standstill& standstill = site.observed.standstill;
   const auto node = site.board.node();
@@ -117,8 +123,14 @@ void watch_replay(Site& site) {
     const auto startup = ServerProcess::startup_of(site.postmaster.process->pid);
     standstill.note_work(*node, startup ? startup->work_done() : 0);
   }
-  if (!node->is_primary)
-    site.board.change([&](model::PostgresNode& next) { next.startup_worked_at = standstill.worked_at(); });
+  constexpr std::uint64_t kWorthMeasuring = 64 << 10;
+  const bool awaits_wal = site.observed.status && site.observed.status->awaits_wal;
+  const bool has_backlog = model::bytes_behind(node->replayed, node->received) >= kWorthMeasuring && !awaits_wal && node->replay_hold == model::ReplayHold::kNothing;
+  if (has_backlog && !std::exchange(site.observed.follows_backlog, true)) asio::co_spawn(site.executor, follow_backlog(site.shared_from_this()), asio::detached);
+  site.board.change([&](model::PostgresNode& next) {
+    if (!node->is_primary) next.startup_worked_at = standstill.worked_at();
+    next.replay_takes = site.observed.replay_rate.estimate(*node, awaits_wal);
+  });
   const std::string says =
       standstill.stands(*node) ? fmt::format("its replay stands still at {}, while WAL arrives", node->replayed) : "";
   note_troubles(site, model::Topic::kReplay, {{model::TroubleKind::kReplayStands, says}});

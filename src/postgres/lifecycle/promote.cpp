@@ -139,7 +139,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
   const auto role = site->board.now().role;
   const bool is_done = site->board.now().is_primary && !site->board.now().query_failed;
   if (is_done && (role == model::PostgresRole::kPrimary || role == model::PostgresRole::kPromoted)) co_return Outcome();
-  const Deadline deadline = deadline_in(timeout);
+  Deadline deadline = deadline_in(timeout);
   // It may be cut short when the new timeline has begun, and the control file still tells of a standby.
   const auto noted = co_await note_own_wal(*site);
   if (!noted) co_return noted;
@@ -153,6 +153,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
   if (role != model::PostgresRole::kPromoted) run_callback(*site, "on_role_change");
 
   std::optional<system::Fd> startup_process;
+  model::Lsn replayed;
   while (std::chrono::steady_clock::now() < deadline) {
     const Recovery recovery = co_await ask_recovery(*site, deadline);
     if (!site->is_running()) co_return failure("PostgreSQL ended while it was being promoted; its log tells why");
@@ -164,12 +165,14 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
       asio::co_spawn(site->executor, prepare_for_latecomers(site, std::max(timeline, site->board.now().timeline)), asio::detached);
       co_return Outcome();
     }
+    if (recovery.replayed > replayed) deadline = deadline_in(timeout);
+    replayed = std::max(replayed, recovery.replayed);
     if (!startup_process) startup_process = co_await find_startup_process(*site, deadline);
     wake(startup_process);
     pace_archive(site, recovery.replayed);
     co_await sleep_for(model::Milliseconds(5));
   }
-  co_return std::unexpected(ports::PostgresError{.what = fmt::format("promotion is not finished after {} ms", timeout.count()), .still_starting = true});
+  co_return std::unexpected(ports::PostgresError{.what = fmt::format("promotion is not finished, and has replayed nothing for {} ms", timeout.count()), .still_starting = true});
 }
 
 void interrupt_recovery_end(Site& site) {

@@ -2,6 +2,8 @@
 
 #include "postgres/archive/archive_gate.hpp"
 #include "postgres/configuration/configure.hpp"
+#include "postgres/connection/accepting.hpp"
+#include "postgres/formats/local_address.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/health/observe.hpp"
 #include "postgres/process/server_process.hpp"
@@ -11,23 +13,47 @@ namespace {
 
 using model::Milliseconds;
 
-// Waits for the proof that this standby confirms nothing any more: its startup process is in
-// RecoveryRetrieveRetryInterval. There it has ended its receiver and replayed everything, and it reads the
-// configuration before it starts another (WaitForWALToBecomeAvailable). Less proves nothing: a receiver goes on
+// The startup process may have asked for a receiver before it read the configuration. A postmaster handles such a
+// request before it accepts a later connection, so none is outstanding if there is no receiver before and after one.
+asio::awaitable<bool> end_receiver(Site& site, pid_t postmaster) {
+  if (!dismiss_wal_receiver(postmaster)) co_return false;
+  const auto& file = site.postmaster.file;
+  Conninfo address = to_address(local_address(*site.settings, file, !file.socket_directory.empty()));
+  const Reception reception = co_await knock_without_a_word(std::move(address), site.tool_deadline());
+  co_return reception == Reception::kAnswer&& dismiss_wal_receiver(postmaster);
+}
+
+// Waits for one of two proofs that this standby confirms nothing any more. Less proves nothing: a receiver goes on
 // confirming while replay is held, and has no row in pg_stat_wal_receiver while it connects.
-asio::awaitable<Outcome> await_proof(Site& site) {
-  const Deadline deadline = deadline_in(Milliseconds(2'000));
-  for (Milliseconds pause{1};; ++pause) {
+//
+// 1. The startup process is in RecoveryRetrieveRetryInterval. There it has ended its receiver and replayed everything,
+//    and it reads the configuration before it starts another (WaitForWALToBecomeAvailable).
+// 2. It has a backlog, and so would not get there for long. But it reads the configuration before each record, and the
+//    third position that is seen after our signal belongs to a record that began after it. Then we end the receiver.
+asio::awaitable<Outcome> await_proof(Site& site, pid_t postmaster) {
+  constexpr Milliseconds kPatience{3'000}, kForFirstProof{50};
+  constexpr int kPositionsNeeded = 3;
+  const Deadline second_proof_from = deadline_in(kForFirstProof);
+  Deadline deadline = deadline_in(kPatience);
+  std::optional<std::string> replayed;
+  int positions = 0;
+  for (Milliseconds pause{1};; pause = std::min(pause + Milliseconds(1), Milliseconds(20))) {
     std::string sql =
-        "SELECT pg_catalog.current_setting('primary_conninfo') = '', wait_event "
+        "SELECT pg_catalog.current_setting('primary_conninfo') = '', wait_event, pg_catalog.pg_last_wal_replay_lsn() "
         "FROM pg_catalog.pg_stat_get_activity(NULL) WHERE backend_type = 'startup'";
     const auto rows = co_await site.session.query(std::move(sql), site.tool_deadline());
     if (!rows) co_return failure(rows.error().what);
     if (rows->size() != 1) co_return failure("recovery is over");
-    if (site.configuration.upstream) co_return failure("it was called off");
     const bool is_loaded = rows->front()[0] == "t";
     const std::string waits_for = rows->front()[1].value_or("more WAL to replay");
-    if (is_loaded && waits_for == "RecoveryRetrieveRetryInterval") co_return Outcome();
+    if (std::exchange(replayed, rows->front()[2]) != rows->front()[2] && ++positions <= kPositionsNeeded)
+      deadline = deadline_in(kPatience);
+    bool is_proven = is_loaded && waits_for == "RecoveryRetrieveRetryInterval";
+    if (!is_proven && is_loaded && positions >= kPositionsNeeded && has_passed(second_proof_from) &&
+        !site.configuration.upstream)
+      is_proven = co_await end_receiver(site, postmaster);
+    if (site.configuration.upstream) co_return failure("it was called off");
+    if (is_proven) co_return Outcome();
     if (left_until(deadline) <= pause)
       co_return failure(is_loaded ? "replay is not at its end: " + waits_for : "the server keeps its primary_conninfo");
     co_await sleep_for(pause);
@@ -47,7 +73,7 @@ asio::awaitable<Outcome> cut_stream(std::shared_ptr<Site> site) {
   const auto startup = ServerProcess::startup_of(process->pid);
   if (!startup) co_return failure("the startup process was not found");
   startup->wake();
-  const auto proven = co_await await_proof(*site);
+  const auto proven = co_await await_proof(*site, process->pid);
   const auto measured = co_await query_status(site, site->tool_deadline());
   if (site->postmaster.process != process) co_return failure("the server was restarted");
   co_return proven ? measured : proven;

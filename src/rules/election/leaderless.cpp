@@ -181,6 +181,8 @@ Plan abstain(const Situation& s) {
   return plan;
 }
 
+Plan leave_it_to_faster_standby(const Situation& s) { return stand_back(s, "leaving the leader lock to a standby that is ready sooner"); }
+
 Plan stand_back_as_not_allowed(const Situation& s) {
   return stand_back(s, "following a different leader because I am not allowed to promote");
 }
@@ -227,7 +229,7 @@ Plan await_own_cut(const Situation& s) {
   Plan plan =
       stand_back(s, s.seen.now < end_of_grace(s)
                         ? fmt::format("{} is silent: a take-over has begun, and it may still object", former_leader(s))
-                        : "ending replication: replay must reach the end of its WAL before this node votes");
+                        : "ending replication: this node votes once its WAL receiver has stopped for certain");
   if (must_ask(s, contest(s).all.asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).all.asked;
   return plan;
 }
@@ -271,6 +273,7 @@ Table leaderless_table() {
               {"take-over-committed", has_committed, hand_over, "This node has made itself the leader in /sync: the key comes next.", "take-over"},
               {"wal-still-moves", wal_still_moves, postpone_race, "WAL still arrives from the old primary and primary_race_backoff is set: wait for it to end."},
               {"abstaining", abstaining, abstain, "This node gave the lock back because it could not be promoted: let others go first.", "following"},
+              {"has-yielded", has_just_yielded, leave_it_to_faster_standby, "This node gave the lock back for a standby that is ready sooner: leave it to that one for 3 s.", "following"},
               {"not-allowed-to-promote", has<Reason::kNotAllowed>, stand_back_as_not_allowed, "Tagged nofailover: never lead (S10).", "following"},
               {"consent-may-be-forgotten", consent_may_be_forgotten, await_end_of_consent,
                "An agent that has just started may have agreed to a primary without store: until a ttl has passed the last leader, or else every member, must be known to have stopped (S14).", "following"},

@@ -40,4 +40,9 @@ Plan give_back(const Situation& s, std::string why) {
   return plan;
 }
 
+bool has_just_yielded(const Situation& s) {
+  constexpr model::Milliseconds kOtherLeadsWithin{3'000};
+  return s.seen.now < s.memory.candidacy.yielded_at + kOtherLeadsWithin;
+}
+
 }  // namespace matriarch::rules

@@ -13,4 +13,7 @@ Plan take_over_own_key(const Situation& s);
 // Releases the key. Only for a holder that has not been promoted.
 Plan give_back(const Situation& s, std::string why);
 
+// This node has given the lock back for a standby that is ready sooner. If that one does not take it, this node does.
+bool has_just_yielded(const Situation& s);
+
 }  // namespace matriarch::rules

@@ -84,7 +84,7 @@ bool next_would_hang_too(const Situation& s) {
          shared.has_setting("postgresql.parameters.recovery_end_command") || gave_way_in_vain(s);
 }
 
-// Counted from the last WAL that it replayed: whoever came next would have to replay the same.
+// Counted from the last WAL that it replayed. A faster standby has had its chance before the signal.
 Milliseconds promotion_limit(const Situation& s, const model::PromotionProgress& progress) {
   return std::max(s.seen.dynamic().primary_start_timeout, kPatienceWithReplay + progress.for_archive);
 }

@@ -14,6 +14,7 @@
 #include "rules/leading/failover_request.hpp"
 #include "rules/modes/failsafe.hpp"
 #include "rules/sync/standbys.hpp"
+#include "succession/speed.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -97,21 +98,41 @@ Plan refuse_request(const Situation& s, const std::vector<std::string>& notes) {
 }
 
 bool names_a_site(const Situation& s) { return !request(s).site.empty(); }
-// A synchronous standby needs no time to become one.
-Plan choose_in_site(const Situation& s) {
-  if (under_way(s, model::WriteKind::kFailover)) return {};
+bool replays_slowly(const Situation& s, const model::MemberName& name) { return succession::is_clearly_slower(name, s.seen.postgres, cluster(s)); }
+bool may_succeed(const Situation& s, const model::Member& member) {
+  return member.is_running() && fitness_of(member.notes) == model::Fitness::kFit && member.notes.lacks_slots.empty() && !(sync_active(s) && member.tags.nosync());
+}
+// In the requested site, if there is one. A synchronous standby needs no time to become one.
+const model::Member* best_successor(const Situation& s) {
   const auto rank = [&](const model::Member& member) {
-    const bool is_fit = member.is_running() && fitness_of(member.notes) == model::Fitness::kFit && member.notes.lacks_slots.empty() &&
-                        !(sync_active(s) && member.tags.nosync());
-    return std::tuple(is_fit, streams_from_here(s, member.name), member.tags.failover_priority(),
+    return std::tuple(may_succeed(s, member), streams_from_here(s, member.name), !replays_slowly(s, member.name), member.tags.failover_priority(),
                       cluster(s).sync.is_voter(member.name), flushed_by(s, member.name));
   };
   const model::Member* best = nullptr;
   for (const auto& [name, member] : cluster(s).members) {
-    if (name != me(s) && member.site() == request(s).site && !member.tags.nofailover() && (!best || rank(member) > rank(*best))) best = &member;
+    const bool is_in_site = !names_a_site(s) || member.site() == request(s).site;
+    if (name != me(s) && is_in_site && !member.tags.nofailover() && (!best || rank(member) > rank(*best))) best = &member;
   }
+  return best;
+}
+Plan choose_in_site(const Situation& s) {
+  if (under_way(s, model::WriteKind::kFailover)) return {};
+  const model::Member* best = best_successor(s);
   if (!best) return refuse_request(s, {"switchover is not possible: can not find members in site " + request(s).site});
   return {.actions = {model::NameCandidate{best->name, request(s).revision}}, .notes = {fmt::format("switchover to site {}: the candidate is {}", request(s).site, best->name)}};
+}
+
+// Otherwise the slow one might be the only candidate, or win the race.
+bool slow_standby_could_be_chosen(const Situation& s) {
+  if (!request(s).is_switchover() || !request(s).target().empty()) return false;
+  if (std::ranges::none_of(candidates(s, false), [&](const model::MemberName& name) { return replays_slowly(s, name); })) return false;
+  const model::Member* best = best_successor(s);
+  return best && may_succeed(s, *best) && streams_from_here(s, best->name) && !replays_slowly(s, best->name) &&
+         site_fit_of(s, best->name) != succession::SiteFit::kBarred;
+}
+Plan choose_fast_standby(const Situation& s) {
+  const model::MemberName& best = best_successor(s)->name;
+  return {.actions = {model::NameCandidate{best, request(s).revision}}, .notes = {fmt::format("switchover: the candidate is {}, because another standby replays slowly", best)}};
 }
 
 Plan drop_overdue(const Situation& s) {
@@ -152,7 +173,7 @@ Plan nothing(const Situation&) { return {}; }
 
 bool request_can_be_met(const Situation& s) {
   if (!request_is_in_force(s) || names_another_leader(s) || asks_for_me(s) || names_nobody_in_pause(s) || names_a_site(s)) return false;
-  return !would_lose_slots(s) && !members_are_bound(s) && !standbys_are_connecting(s) && !candidates_must_catch_up(s) && answer_is(s, Successors::Answer::kYes);
+  return !slow_standby_could_be_chosen(s) && !would_lose_slots(s) && !members_are_bound(s) && !standbys_are_connecting(s) && !candidates_must_catch_up(s) && answer_is(s, Successors::Answer::kYes);
 }
 
 Table failover_request_table() {
@@ -168,6 +189,8 @@ Table failover_request_table() {
               {"request-for-the-leader", asks_for_me, drop_needless, "The requested candidate leads already: drop the request."},
               {"request-for-nobody-in-pause", names_nobody_in_pause, drop_in_pause, "In pause a candidate must be named: drop the request."},
               {"request-for-a-site", names_a_site, choose_in_site, "The request names a site: put its best member into the request, or drop it if there is none."},
+              {"request-for-a-fast-standby", slow_standby_could_be_chosen, choose_fast_standby,
+               "The switchover names no candidate, and a possible one replays slowly: put a fast standby into the request."},
               {"request-loses-slots", would_lose_slots, drop_for_slots, "The switchover would leave a logical slot behind: drop the request and record why."},
               {"request-awaits-consent", members_are_bound, await_end_of_consent,
                "The members agreed lately to a primary without store, and would not take over yet: wait for a ttl at most."},

@@ -11,6 +11,7 @@
 #include "rules/engine/requests.hpp"
 #include "rules/engine/tables.hpp"
 #include "rules/following/archive.hpp"
+#include "rules/leading/faster_standby.hpp"
 #include "rules/leading/other_site.hpp"
 #include "rules/sync/record.hpp"
 #include "rules/sync/sync_names.hpp"
@@ -187,7 +188,7 @@ Plan promote(const Situation& s) {
 }  // namespace
 
 Table promotion_table() {
-  return {
+  Table table{
       .name = "promotion",
       .about = "From the lock to the promote signal: everything that made this node the right one must be true on a fresh view.",
       .verdicts =
@@ -218,6 +219,9 @@ Table promotion_table() {
               {"promote", always, promote, "Promote."},
           },
   };
+  const auto yielding = yielding_verdicts();
+  table.verdicts.insert(std::ranges::find(table.verdicts, "former-leader-being-marked", &Rule::name), yielding.begin(), yielding.end());
+  return table;
 }
 
 }  // namespace matriarch::rules

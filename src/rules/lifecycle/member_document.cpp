@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <fmt/format.h>
 
 #include "model/slots.hpp"
@@ -69,6 +70,13 @@ void note_slots_of_primary(const Situation& s, model::MemberNotes& notes) {
 // The others count on it that a primary of the pause which says that it is over takes no more writes without the lease.
 bool leads_on_from_pause(const Situation& s) { return s.memory.evidence.pause.ended_at && may_write(s) && !s.seen.is_leader(); }
 
+// Rounded down to a power of two, from 4 s on.
+std::int64_t published_replay_seconds(const Situation& s) {
+  const auto& node = s.seen.postgres;
+  const auto seconds = static_cast<std::uint32_t>(node.replay_takes / std::chrono::seconds(1));
+  return is_standby(s) && node.replay_hold == model::ReplayHold::kNothing && seconds >= 4 ? std::bit_floor(seconds) : 0;
+}
+
 model::MemberNotes own_notes(const Situation& s) {
   const auto& node = s.seen.postgres;
   auto lacking = unfinished_slots(s);
@@ -85,7 +93,9 @@ model::MemberNotes own_notes(const Situation& s) {
       .lacks_slots = fmt::format("{}", fmt::join(lacking, ", ")),
       .unit = s.seen.settings->unit,
       .fitness = fitness_of(node.troubles),
-      .wal_disk = node.wal_disk};
+      .wal_disk = node.wal_disk,
+      .replay_seconds = published_replay_seconds(s),
+      .working_set = node.is_primary ? node.working_set_stamp : ""};
   for (const model::Trouble& one : node.troubles) {
     if (fitness_of(one.kind) == model::Fitness::kUnfit) notes.unfit_by.push_back(one.kind);
   }

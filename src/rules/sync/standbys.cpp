@@ -10,6 +10,7 @@
 #include "rules/election/catch_up.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/sync/large_packets.hpp"
+#include "rules/sync/slow_standbys.hpp"
 #include "rules/sync/sync_names.hpp"
 
 namespace matriarch::rules {
@@ -85,7 +86,8 @@ int rank_of(SyncState state) {
 }
 
 bool comes_first(const Standby& a, const Standby& b) {
-  return std::tuple(-a.priority, -rank_of(a.state), ~a.position.value, a.name) < std::tuple(-b.priority, -rank_of(b.state), ~b.position.value, b.name);
+  return std::tuple(-a.priority, a.is_too_slow, -rank_of(a.state), ~a.position.value, a.name) <
+         std::tuple(-b.priority, b.is_too_slow, -rank_of(b.state), ~b.position.value, b.name);
 }
 
 Lsn furthest(const Situation& s, const std::vector<Standby>& standbys) {
@@ -143,7 +145,7 @@ std::vector<Standby> sync_candidates(const Situation& s) {
     const WalSender* sender = sender_of(s, name);
     if (!sender || !may_be_synchronous(s, member) || !confirming_position(s, *sender).known() || is_silent(s, member)) continue;
     standbys.push_back({.name = name, .state = sender->sync_state, .position = confirming_position(s, *sender),
-                        .priority = member.tags.sync_priority(), .nofailover = member.tags.nofailover()});
+                        .priority = member.tags.sync_priority(), .nofailover = member.tags.nofailover(), .is_too_slow = is_too_slow(s, name)});
   }
   std::sort(standbys.begin(), standbys.end(), comes_first);
   // Only who is synchronous can take over: rather one that has the logical slots, and above all the fittest.
@@ -395,6 +397,7 @@ Plan listen(const Situation& s) {
 
 std::vector<Rule> standby_duties() {
   return {
+      slow_standbys_duty(),
       {"commits-hang", commits_hang, ask_suspects,
        "Commits wait and nobody confirms anything: ask the standbys they wait for whether they are there."},
       {"hang-begins", hang_is_new, note_hang, "Commits have begun to wait: note how far each of those standbys is."},

@@ -21,6 +21,7 @@ struct Standby {
   model::Lsn position;      // the one that confirms commits under the server's synchronous_commit
   int priority = 1;         // sync_priority
   bool nofailover = false;
+  bool is_too_slow = false;
 };
 
 succession::SiteFit site_fit_of(const Situation& s, const model::MemberName& name);  // wanted, while it has no member key

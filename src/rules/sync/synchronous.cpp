@@ -152,7 +152,19 @@ Plan take_request_back(const Situation& s) { return set_names(s, names_in_effect
 bool names_were_asked_in_vain(const Situation& s) { return !names_are_settled(s); }
 
 model::Moment end_of_patience(const Situation& s) { return s.memory.primary.promoted_at + loop_wait(s); }
-bool standbys_may_still_come(const Situation& s) { return commits_are_blocked(s) && picked_standbys(s).empty() && s.seen.now < end_of_patience(s); }
+// A standby connects only when it has replayed all that it has.
+bool only_slow_standbys_are_left(const Situation& s) {
+  bool one_is_slow = false;
+  for (const auto& [name, member] : cluster(s).members) {
+    if (name == me(s) || cluster(s).sync.fenced.contains(name)) continue;
+    if (member.notes.replay_seconds == 0) return false;
+    one_is_slow = true;
+  }
+  return one_is_slow;
+}
+bool standbys_may_still_come(const Situation& s) {
+  return commits_are_blocked(s) && picked_standbys(s).empty() && s.seen.now < end_of_patience(s) && !only_slow_standbys_are_left(s);
+}
 Plan await_standbys(const Situation& s) {
   Plan plan = look_again(s);
   plan.wake_at = std::min(plan.wake_at, end_of_patience(s));

@@ -24,6 +24,10 @@ def long_report(scene):
     assert "application psql" in found["standby_behind"]["text"]
 
 
+NOT_AT_A_SITE["replay_slow"] = NOT_AT_A_SITE["failover_slow"] = "no command fixes a slow disk: tests/cluster/failover/test_slow_replay.py"
+NOT_AT_A_SITE["cache_not_warmed"] = "it needs a file that cannot be read: tests/cluster/replication/test_warm_cache.py"
+
+
 @trouble("not_streaming")
 def wrong_password(scene):
     with scene.file_changed(scene.standby, lambda settings: settings["postgresql"]["authentication"]["replication"].update(password="wrong")):

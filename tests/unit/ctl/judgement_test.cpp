@@ -86,8 +86,8 @@ TEST(Offers, EndWhenTheyAreTakenOrDeclined) {
     for (const Offer& offer : offers_for(facts, "matriarch")) found.push_back(offer.name);
     return found;
   };
-  EXPECT_THAT(names(), testing::ElementsAre("takeover", "protected_commits", "derived_parameters", "log_files", "dead_clients", "backups"));
-  facts.cluster.config->document = object(R"({"matriarch":{"failover":{"takeover":false},"protect_commits":true,"derive_parameters":false,"server_log_size":0,"dead_client_after":0}})");
+  EXPECT_THAT(names(), testing::ElementsAre("takeover", "protected_commits", "derived_parameters", "warm_cache", "log_files", "dead_clients", "backups"));
+  facts.cluster.config->document = object(R"({"matriarch":{"failover":{"takeover":false},"protect_commits":true,"derive_parameters":false,"warm_cache":false,"server_log_size":0,"dead_client_after":0}})");
   EXPECT_THAT(names(), testing::ElementsAre("backups"));
   for (const char* logs_elsewhere : {R"({"matriarch":{"values":"{}"}})", R"({"postgresql":{"parameters":{"logging_collector":"on"}}})"}) {
     facts.cluster.config->document = object(logs_elsewhere);
@@ -325,7 +325,7 @@ TEST(StatusReport, OfAHealthyClusterIsShort) {
             "orders  OK       primary pg-a since 2030-02-20 23:41:57 UTC (11 d)   PostgreSQL 15.4   TL 8   embedded ok 1 ms\n"
             "  writes   possible on pg-a (lease valid for 1.6 s more)\n"
             "  commits  not asked for: asynchronous, so a failover loses all that the new primary has not received\n"
-            "  failover ready: pg-b (0 B behind), then pg-c (0 B behind); after the ttl of 30 s\n"
+            "  failover ready: pg-b (0 B behind), then pg-c (0 B behind); after the ttl of 30 s; writes resume in about 31 s\n"
             "  others   not asked for: consumers, subscriptions, ways_in, restore, sites\n"
             "  MEMBER  ROLE     STATE      BEHIND  NOTES\n"
             "  pg-a    primary  running    -\n"

@@ -50,6 +50,18 @@ TEST_F(AHostWith8Gigabytes, AContainerOfVersion1SeesOnlyItsOwnGroup) {
   EXPECT_EQ(measured().cores, 1);
 }
 
+TEST_F(AHostWith8Gigabytes, ItsCacheGrowsOnlyWithinTheControlGroup) {
+  write("proc/meminfo", "MemTotal: 8388608 kB\nMemFree: 100 kB\nMemAvailable: 600 kB\nInactive(file): 200 kB\n");
+  EXPECT_EQ(measure_cache_room(root_.path()).value().all, 600 * 1024);
+  EXPECT_EQ(measure_cache_room(root_.path()).value().idle, 300 * 1024);
+  write("proc/self/cgroup", "0::/a\n");
+  write("sys/fs/cgroup/a/memory.max", "10000\n");
+  write("sys/fs/cgroup/a/memory.current", "9000\n");
+  write("sys/fs/cgroup/a/memory.stat", "anon 4000\ninactive_file 2000\nactive_file 3000\n");
+  EXPECT_EQ(measure_cache_room(root_.path()).value().all, 6000);
+  EXPECT_EQ(measure_cache_room(root_.path()).value().idle, 3000);
+}
+
 TEST(Capacity, IsNotGuessed) {
   EXPECT_FALSE(measure_capacity(ADirectory().path()));
 }

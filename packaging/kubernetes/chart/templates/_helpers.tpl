@@ -62,7 +62,7 @@ true
 {{- $node := dict -}}
 {{- /* Without a limit, each Pod would take its host's memory for its own. */ -}}
 {{- if ((.Values.resources).limits).memory -}}
-{{- $_ := set $node "bootstrap" (dict "dcs" (dict "matriarch" (dict "derive_parameters" true))) -}}
+{{- $_ := set $node "bootstrap" (dict "dcs" (dict "matriarch" (dict "derive_parameters" true "warm_cache" true))) -}}
 {{- end -}}
 {{- /* PostgreSQL would get the host's huge pages, and die at the first that it touches. */ -}}
 {{- if not (contains "hugepages-" (toJson .Values.resources)) -}}

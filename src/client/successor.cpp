@@ -1,0 +1,95 @@
+#include "client/successor.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "checks/failover_time.hpp"
+#include "checks/words.hpp"
+#include "client/facts.hpp"
+#include "model/json_fields.hpp"
+
+namespace matriarch::client {
+namespace {
+
+using namespace std::chrono_literals;
+
+std::string size_text(std::int64_t bytes) {
+  return checks::bytes_text(static_cast<std::uint64_t>(std::max<std::int64_t>(bytes, 0)));
+}
+
+// As the primary chooses (rules/leading/failover_request): a synchronous standby, unless it replays slowly.
+auto rank_as_successor(const model::Cluster& cluster, const model::Member& member) {
+  return std::tuple(member.notes.replay_seconds == 0, cluster.sync.is_voter(member.name),
+                    member.tags.failover_priority());
+}
+
+std::vector<const model::Member*> possible_successors(const model::Cluster& cluster, const std::string& candidate) {
+  std::vector<const model::Member*> members;
+  for (const auto& [name, member] : cluster.members) {
+    const bool is_meant = candidate.empty() ? !member.tags.nofailover() : name.text == candidate;
+    if (is_meant && member.is_running() && !cluster.is_led_by(name)) members.push_back(&member);
+  }
+  if (members.empty()) return members;
+  const auto rank = [&](const model::Member* member) { return rank_as_successor(cluster, *member); };
+  const auto best = rank(std::ranges::max(members, {}, rank));
+  std::erase_if(members, [&](const model::Member* member) { return rank(member) < best; });
+  return members;
+}
+
+// True when there is nothing more to wait for.
+bool is_warmed(Client& client, const model::Member& member, system::Wait& wait) {
+  const CallResult answer =
+      client.call({.api_url = member.api_url, .method = "POST", .endpoint = "matriarch/cache/warm"});
+  const auto told = object_if_ok(answer);
+  const auto warmth = model::decode<model::CacheWarmth>(told.value_or(boost::json::object()));
+  if (!told || !warmth.error.empty()) {
+    client.warn("the cache of {} is not warmed: {}", member.name, told ? warmth.error : describe(answer));
+    return true;
+  }
+  if (model::flag_at(*told, "done")) return true;
+  if (warmth.cached_bytes < warmth.target_bytes / 100 * 99) {
+    wait.tell(fmt::format("warming the cache of {}: {}% of {}", member.name,
+                          10 * (10 * warmth.cached_bytes / warmth.target_bytes), size_text(warmth.target_bytes)));
+  }
+  return false;
+}
+
+}  // namespace
+
+void warm_successor(Client& client, const model::Cluster& cluster, const std::string& candidate,
+                    model::Milliseconds limit) {
+  const model::Member* primary = cluster.leader_member();
+  if (limit <= 0ms || client.is_dry_run() || primary == nullptr || primary->notes.working_set.empty()) return;
+  auto cold = possible_successors(cluster, candidate);
+  std::erase_if(cold, [](const model::Member* member) { return !member->runs_matriarch(); });
+  for (auto wait = client.waiting(limit, 50ms); !cold.empty() && wait.again();)
+    std::erase_if(cold, [&](const model::Member* member) { return is_warmed(client, *member, wait); });
+  for (const model::Member* member : cold)
+    client.warn("the cache of {} is not warm after {}: queries will be slower at first", member->name,
+                checks::rough_time_text(limit));
+}
+
+boost::json::object tell_switchover_time(Client& client, const std::string& cluster, const std::string& candidate) {
+  constexpr auto kCatchUpWithin = 10s, kInterruption = 1s;
+  const Facts facts = gather(client, cluster, kProbe);
+  const auto possible = possible_successors(facts.cluster, candidate);
+  const MemberFacts* next = possible.empty() ? nullptr : facts.find(possible.front()->name.text);
+  if (next == nullptr || !next->live.has_positions) return {};
+  const model::Milliseconds replay = replay_time_of(next->live);
+  const model::CacheWarmth warmth = next->live.warmth.value_or(model::CacheWarmth());
+  const std::int64_t cold = std::max<std::int64_t>(warmth.target_bytes - warmth.cached_bytes, 0);
+  if (replay > kCatchUpWithin) {
+    client.warn("{} needs about {} to replay its WAL, so the switchover would be refused", next->name,
+                checks::rough_time_text(replay));
+  } else {
+    client.tell("{} would be the primary in about {}, and writes would pause for about {}", next->name,
+                checks::rough_time_text(replay + kInterruption), checks::rough_time_text(kInterruption));
+  }
+  if (cold > warmth.target_bytes / 100)
+    client.tell("{} would first read {} into its cache", next->name, size_text(cold));
+  return {{"successor", next->name},
+          {"seconds", std::chrono::duration<double>(replay + kInterruption).count()},
+          {"cold_bytes", cold}};
+}
+
+}  // namespace matriarch::client

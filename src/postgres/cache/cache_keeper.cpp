@@ -1,0 +1,86 @@
+#include "postgres/cache/cache_keeper.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+
+#include "postgres/cache/survey.hpp"
+#include "postgres/cache/warming.hpp"
+#include "postgres/site.hpp"
+
+namespace matriarch::postgres {
+
+class CacheKeeper::Work {
+ public:
+  Work(std::shared_ptr<Site> site, Fetch fetch) : site_(std::move(site)), fetch_(std::move(fetch)) {}
+
+  // Each part ends by itself when the server has changed its role or ended.
+  static asio::awaitable<void> run(std::shared_ptr<Work> self) {
+    Site& site = *self->site_;
+    while (!self->stop_.stop_requested()) {
+      const std::uint64_t seen = self->stirred_.count();
+      if (!Survey::is_wanted(site) && !Warming::is_wanted(site)) {
+        co_await self->stirred_.wait_beyond(seen, kNever);
+        continue;
+      }
+      if (!self->thread_) self->thread_.emplace(1);
+      const CacheWorkplace place{site, *self->thread_, self->stirred_, self->stop_.get_token()};
+      if (Survey::is_wanted(site)) co_await self->survey_.emplace(place).run();
+      self->survey_.reset();
+      if (Warming::is_wanted(site)) co_await self->warming_.emplace(place, self->fetch_).run();
+      self->warming_.reset();
+    }
+  }
+
+  void follow_board() {
+    const model::Member* primary = site_->cluster ? site_->cluster->leader_member() : nullptr;
+    auto now = std::tuple(Survey::is_wanted(*site_), Warming::is_wanted(*site_),
+                          primary != nullptr ? primary->notes.working_set : "");
+    if (std::exchange(situation_, now) != now) stirred_.notify_all();
+  }
+
+  std::string working_set() const { return survey_ ? survey_->text() : ""; }
+
+  Progress hurry() {
+    if (!warming_) return {.is_done = !Warming::is_wanted(*site_)};
+    return {.is_done = warming_->hurry(), .warmth = site_->board.now().warmth.value_or(model::CacheWarmth())};
+  }
+
+  void close() {
+    stop_.request_stop();
+    stirred_.notify_all();
+    if (thread_) thread_->close();
+  }
+
+ private:
+  std::shared_ptr<Site> site_;
+  Fetch fetch_;
+  std::optional<FileThreads> thread_;  // its own, because it keeps a slow disk busy
+  std::stop_source stop_;
+  Event stirred_;
+  std::tuple<bool, bool, std::string> situation_;
+  std::optional<Survey> survey_;
+  std::optional<Warming> warming_;
+};
+
+CacheKeeper::CacheKeeper(const Instance& instance, Fetch fetch)
+    : work_(std::make_shared<Work>(instance.site_, std::move(fetch))) {
+  asio::co_spawn(instance.site_->executor, Work::run(work_), asio::detached);
+}
+
+CacheKeeper::~CacheKeeper() {
+  work_->close();
+}
+
+void CacheKeeper::follow_board() {
+  work_->follow_board();
+}
+
+std::string CacheKeeper::working_set() const {
+  return work_->working_set();
+}
+
+CacheKeeper::Progress CacheKeeper::hurry() {
+  return work_->hurry();
+}
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,26 @@
+// The primary's part: it lists the blocks in shared_buffers and in the page cache, whenever they may have changed.
+#pragma once
+
+#include "postgres/cache/workplace.hpp"
+
+namespace matriarch::postgres {
+
+class Survey {
+ public:
+  explicit Survey(CacheWorkplace place) : place_(std::move(place)) {}
+
+  static bool is_wanted(const Site& site);
+  // For as long as it is wanted. It keeps PostgresNode::working_set_stamp.
+  asio::awaitable<void> run();
+  const std::string& text() const { return text_; }
+
+ private:
+  asio::awaitable<void> renew_if_active();
+  asio::awaitable<std::string> list_shared_buffers() const;
+
+  CacheWorkplace place_;
+  std::string text_;
+  std::optional<std::uint64_t> activity_;  // blocks read and written, as of the last survey
+};
+
+}  // namespace matriarch::postgres

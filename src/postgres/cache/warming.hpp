@@ -1,0 +1,50 @@
+// A standby's part: it fetches the primary's working set, and reads the blocks that the kernel has not cached here.
+#pragma once
+
+#include "postgres/cache/cache_keeper.hpp"
+#include "postgres/cache/workplace.hpp"
+#include "postgres/formats/working_set.hpp"
+
+namespace matriarch::postgres {
+
+class Warming {
+ public:
+  Warming(CacheWorkplace place, CacheKeeper::Fetch fetch) : place_(std::move(place)), fetch_(std::move(fetch)) {}
+
+  static bool is_wanted(const Site& site);
+  // For as long as it is wanted. It keeps PostgresNode::warmth.
+  asio::awaitable<void> run();
+  // True once a whole pass has ended in this hurry.
+  bool hurry();
+
+ private:
+  struct Missing {
+    std::map<std::string, std::vector<BlockRange>> reads;
+    std::uint64_t blocks_read = 0;  // with the gaps
+    model::CacheWarmth warmth;
+  };
+
+  bool may_continue() const { return is_wanted(place_.site) && !place_.stop.stop_requested(); }
+  bool is_hurried() const { return !has_passed(hurried_until_); }
+  const model::Member* offering_primary() const;
+  asio::awaitable<void> pass();
+  asio::awaitable<void> fetch_working_set();
+  asio::awaitable<void> notice_readers();
+  asio::awaitable<Missing> find_missing() const;
+  asio::awaitable<void> load(Missing missing);
+  asio::awaitable<void> rest(std::chrono::nanoseconds took, std::uint64_t bytes);
+  void show(const model::CacheWarmth& warmth) const;
+
+  CacheWorkplace place_;
+  CacheKeeper::Fetch fetch_;
+  std::string stamp_;
+  std::shared_ptr<const WorkingSet> working_set_;
+  int loads_of_set_ = 0;
+  int failures_ = 0;  // in a row
+  Deadline hurried_until_{};
+  bool is_done_in_hurry_ = false;
+  std::optional<std::pair<Deadline, std::uint64_t>> read_by_sessions_;  // when it was last counted, and how many
+  Deadline has_readers_until_{}, yields_until_{};
+};
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,34 @@
+// What the primary's survey and a standby's warming share.
+#pragma once
+
+#include <stop_token>
+
+#include "model/failure.hpp"
+#include "postgres/formats/text.hpp"
+#include "postgres/site.hpp"
+
+namespace matriarch::postgres {
+
+struct CacheWorkplace {
+  Site& site;
+  FileThreads& thread;
+  Event& stirred;  // the role has changed, or the primary's working set, or somebody is in a hurry
+  std::stop_token stop;
+};
+
+inline bool keeps_cache_warm(const Site& site) {
+  const auto& node = site.board.now();
+  return site.settings->dynamic.warm_cache && node.is_running && node.state == model::PostgresState::kRunning;
+}
+
+// The blocks that sessions have read into shared_buffers. What replay reads is not counted. Throws Failure.
+inline asio::awaitable<std::uint64_t> blocks_read_by_sessions(Site& site) {
+  std::string sql =
+      "SELECT pg_catalog.sum(pg_catalog.pg_stat_get_db_blocks_fetched(oid) - "
+      "pg_catalog.pg_stat_get_db_blocks_hit(oid)) FROM pg_catalog.pg_database";
+  const auto rows = co_await site.session.query_prepared(std::move(sql), site.tool_deadline());
+  if (!rows) throw model::Failure{"could not ask PostgreSQL: " + rows.error().what};
+  co_return to_number<std::uint64_t>(rows->at(0).at(0).value_or("")).value_or(0);
+}
+
+}  // namespace matriarch::postgres

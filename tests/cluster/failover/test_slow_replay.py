@@ -1,0 +1,67 @@
+"""The standby that is ready first is promoted, and it has every acknowledged commit (docs/failover-time.md)."""
+import contextlib
+import json
+import time
+
+import pytest
+from herd import system
+from herd.client import Client
+from herd.hosts import STORES, takeover_settings
+from herd.slow_replay import slow_replay
+
+
+@contextlib.contextmanager
+def with_a_slow_standby(build, pinned=False, **dynamic):
+    """A `pinned` one stays synchronous, by its priority."""
+    dynamic |= {"loop_wait": 1} | (takeover_settings(1.3) if dynamic.get("synchronous_mode", True) else {})
+    with STORES["embedded"](build, dynamic=dynamic, networked=False, ends_quiet=False, bare=True) as herd:
+        herd.start()
+        primary, slow = herd.leader(), herd.candidate()
+        [fast] = set(herd.nodes) - {primary, slow}
+        if pinned:
+            slow.extra["tags"] = {"sync_priority": 2}
+            slow.write_settings()
+            herd.do("reload", herd.scope, slow.name, "--force")
+        with Client(herd.nodes, pause_s=0.02) as client, slow_replay(slow.find("startup")[0]):
+            client.wait_for_acks(20)
+            primary.query("CREATE TABLE backlog AS SELECT generate_series(1, 1500000)")
+            system.wait_until(lambda: slow.status()["matriarch"].get("replay_takes_ms", 0) > 10000, 30, "it knows that it is slow")
+            yield herd, primary, slow, fast, client
+
+
+def test_the_synchronous_role_moves_to_the_faster_one(build):
+    with with_a_slow_standby(build) as (herd, primary, slow, fast, client):
+        system.wait_until(lambda: herd.causes().get("replay_slow", {}).get("member") == slow.name, 30, "status names it")
+        system.wait_until(lambda: primary.query("SELECT application_name FROM pg_stat_replication WHERE sync_state = 'sync'") == [(fast.name,)], 40,
+                          "the other one is synchronous")
+
+
+@pytest.mark.parametrize("mode", [pytest.param(True, marks=pytest.mark.smoke), "quorum", False])
+def test_a_failover_promotes_the_faster_one(build, mode):
+    with with_a_slow_standby(build, pinned=mode is True, synchronous_mode=mode, ttl=8, retry_timeout=3) as (herd, primary, slow, fast, client):
+        expected = herd.report()["failover"]
+        assert expected["successor"] == fast.name and expected["expected_seconds"] < 12
+        herd.kill(primary)
+        assert client.wait_for_acks(20, 25, other_than=primary) is fast
+        assert not (mode and client.lost(fast)) and fast.status()["timeline"] == 2
+
+
+def test_nofailover_still_applies(build):
+    with with_a_slow_standby(build, pinned=True) as (herd, primary, slow, fast, client):
+        fast.extra["tags"] = {"nofailover": True}
+        fast.write_settings()
+        herd.do("reload", herd.scope, fast.name, "--force")
+        system.wait_until(lambda: "failover_slow" in herd.causes(), 30, "status warns")
+        herd.kill(primary)
+        system.wait_until(lambda: "promote" in slow.log.read_text(errors="replace").rpartition("taking over")[2], 30, "its promotion begins")
+        time.sleep(2)
+        assert fast.query("SELECT pg_is_in_recovery()") == [(True,)]
+
+
+def test_a_switchover_takes_the_faster_one(build):
+    with with_a_slow_standby(build, pinned=True) as (herd, primary, slow, fast, client):
+        def successor():
+            return json.loads(herd.do("switchover", "--force", "--dry-run", "--json"))["expected"]["successor"]
+        system.wait_until(lambda: successor() == fast.name, 20, "the dry run names it", every_s=1)
+        herd.do("switchover", "--force")
+        assert client.wait_for_acks(20, other_than=primary) is fast and not client.lost(fast)
