@@ -37,6 +37,10 @@ std::optional<Milliseconds> ready_sooner(const Candidate& member, const Candidat
   return is_sooner && is_able && is_as_good_a_primary(member, winner, all) ? std::optional(takes) : std::nullopt;
 }
 
+bool has_replayed_all_of(const Candidate& winner, const Candidate& member) {
+  return has_all({member.at.timeline, member.whole_records_to}, winner.at);
+}
+
 // Patroni, earlier versions and a delayed standby publish no replay time, so their WAL senders must show that they are
 // ahead.
 bool is_clearly_slower(const model::MemberName& standby, const model::PostgresNode& primary,

@@ -18,6 +18,9 @@ bool is_worth_yielding(model::Milliseconds replay_takes);
 std::optional<model::Milliseconds> ready_sooner(const Candidate& member, const Candidate& winner,
                                                 const Electorate& all);
 
+// What `member` has received may be written, but not flushed yet. What it has replayed is flushed.
+bool has_replayed_all_of(const Candidate& winner, const Candidate& member);
+
 // Of a primary: that standby has so much more to replay than another that it should not be the next primary.
 bool is_clearly_slower(const model::MemberName& standby, const model::PostgresNode& primary,
                        const model::Cluster& cluster);

@@ -1042,6 +1042,30 @@ groups:
     annotations:
       summary: "RELEASE: Take-over is on, but a failover would wait for the lease."
       description: "`matriarch status` has the particulars. Next: mend the condition above"
+  - alert: MatriarchFailoverSlow
+    expr: "max by (scope) (matriarch_check{scope=\"RELEASE\",check=\"failover_slow\"} == 1)"
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: "RELEASE: A failover would take longer than matriarch.failover.target."
+      description: "`matriarch status` has the particulars. Next: give the standbys faster disks or more memory, or reduce the write load"
+  - alert: MatriarchReplaySlow
+    expr: "max by (scope) (matriarch_check{scope=\"RELEASE\",check=\"replay_slow\"} == 1)"
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: "RELEASE: A standby needs longer than matriarch.failover.target to replay its WAL."
+      description: "`matriarch status` has the particulars. Next: on MEMBER: check its disk for an IOPS limit or other load"
+  - alert: MatriarchCacheNotWarmed
+    expr: "max by (scope) (matriarch_check{scope=\"RELEASE\",check=\"cache_not_warmed\"} == 1)"
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: "RELEASE: A standby cannot fetch or read the primary's working set."
+      description: "`matriarch status` has the particulars. Next: on MEMBER: fix the cause above"
   - alert: MatriarchSwitchoverDue
     expr: "max by (scope) (matriarch_check{scope=\"RELEASE\",check=\"switchover_due\"} == 1)"
     for: 10m

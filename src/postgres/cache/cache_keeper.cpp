@@ -11,7 +11,7 @@ namespace matriarch::postgres {
 
 class CacheKeeper::Work {
  public:
-  Work(std::shared_ptr<Site> site, Fetch fetch) : site_(std::move(site)), fetch_(std::move(fetch)) {}
+  Work(std::shared_ptr<Site> site, FetchWorkingSet fetch) : site_(std::move(site)), fetch_(std::move(fetch)) {}
 
   // Each part ends by itself when the server has changed its role or ended.
   static asio::awaitable<void> run(std::shared_ptr<Work> self) {
@@ -53,7 +53,7 @@ class CacheKeeper::Work {
 
  private:
   std::shared_ptr<Site> site_;
-  Fetch fetch_;
+  FetchWorkingSet fetch_;
   std::optional<FileThreads> thread_;  // its own, because it keeps a slow disk busy
   std::stop_source stop_;
   Event stirred_;
@@ -62,7 +62,7 @@ class CacheKeeper::Work {
   std::optional<Warming> warming_;
 };
 
-CacheKeeper::CacheKeeper(const Instance& instance, Fetch fetch)
+CacheKeeper::CacheKeeper(const Instance& instance, FetchWorkingSet fetch)
     : work_(std::make_shared<Work>(instance.site_, std::move(fetch))) {
   asio::co_spawn(instance.site_->executor, Work::run(work_), asio::detached);
 }

@@ -2,14 +2,11 @@
 // kernel's page cache. No rule depends on it, and nothing waits for it but a switchover that asks to.
 #pragma once
 
-#include <boost/asio/awaitable.hpp>
-#include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "model/cache_warmth.hpp"
-#include "model/names.hpp"
+#include "postgres/cache/fetch.hpp"
 #include "postgres/instance.hpp"
 
 namespace matriarch::postgres {
@@ -17,10 +14,7 @@ namespace matriarch::postgres {
 // On the executor of the instance, and destroyed before that.
 class CacheKeeper {
  public:
-  // Gets working_set() from the primary with this API, as a text of at most so many bytes.
-  using Fetch = std::function<boost::asio::awaitable<model::Result<std::string>>(std::string api_url, std::size_t)>;
-
-  CacheKeeper(const Instance& instance, Fetch fetch);
+  CacheKeeper(const Instance& instance, FetchWorkingSet fetch);
   ~CacheKeeper();
   CacheKeeper(const CacheKeeper&) = delete;
   CacheKeeper& operator=(const CacheKeeper&) = delete;

@@ -17,8 +17,9 @@ std::optional<system::CachedFile> open_if_present(const std::string& path) {
 void add_files_below(const std::string& data_directory, const std::string& directory, int depth,
                      const std::stop_token& stop, std::uint64_t& spanned, BlocksByFile& files) {
   std::error_code error;
-  for (std::filesystem::directory_iterator entry(data_directory + "/" + directory, error), end;
-       !error && entry != end && !stop.stop_requested(); entry.increment(error)) {
+  const std::filesystem::path place = std::filesystem::path(data_directory) / directory;
+  for (std::filesystem::directory_iterator entry(place, error), end; !error && entry != end && !stop.stop_requested();
+       entry.increment(error)) {
     const std::string path = directory + "/" + entry->path().filename().string();
     if (depth > 0) add_files_below(data_directory, path, depth - 1, stop, spanned, files);
     if (depth > 0 || !is_relation_file(path)) continue;

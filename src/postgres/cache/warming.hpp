@@ -1,7 +1,7 @@
 // A standby's part: it fetches the primary's working set, and reads the blocks that the kernel has not cached here.
 #pragma once
 
-#include "postgres/cache/cache_keeper.hpp"
+#include "postgres/cache/fetch.hpp"
 #include "postgres/cache/workplace.hpp"
 #include "postgres/formats/working_set.hpp"
 
@@ -9,7 +9,7 @@ namespace matriarch::postgres {
 
 class Warming {
  public:
-  Warming(CacheWorkplace place, CacheKeeper::Fetch fetch) : place_(std::move(place)), fetch_(std::move(fetch)) {}
+  Warming(CacheWorkplace place, FetchWorkingSet fetch) : place_(std::move(place)), fetch_(std::move(fetch)) {}
 
   static bool is_wanted(const Site& site);
   // For as long as it is wanted. It keeps PostgresNode::warmth.
@@ -36,7 +36,7 @@ class Warming {
   void show(const model::CacheWarmth& warmth) const;
 
   CacheWorkplace place_;
-  CacheKeeper::Fetch fetch_;
+  FetchWorkingSet fetch_;
   std::string stamp_;
   std::shared_ptr<const WorkingSet> working_set_;
   int loads_of_set_ = 0;

@@ -6,6 +6,7 @@
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/health/observe.hpp"
+#include "postgres/process/backends.hpp"
 #include "postgres/process/server_process.hpp"
 
 namespace matriarch::postgres {
@@ -20,7 +21,8 @@ asio::awaitable<bool> end_receiver(Site& site, pid_t postmaster) {
   const auto& file = site.postmaster.file;
   Conninfo address = to_address(local_address(*site.settings, file, !file.socket_directory.empty()));
   const Reception reception = co_await knock_without_a_word(std::move(address), site.tool_deadline());
-  co_return reception == Reception::kAnswer&& dismiss_wal_receiver(postmaster);
+  if (reception != Reception::kAnswer) co_return false;
+  co_return dismiss_wal_receiver(postmaster);
 }
 
 // Waits for one of two proofs that this standby confirms nothing any more. Less proves nothing: a receiver goes on

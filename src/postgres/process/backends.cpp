@@ -99,6 +99,23 @@ Backends backends_of(pid_t postmaster) {
   return backends;
 }
 
+// A child has no title between its fork and its start, and none once it has ended.
+bool dismiss_wal_receiver(pid_t postmaster) {
+  system::ProcessTree tree;
+  bool is_gone = true;
+  for (const system::ProcessStat& child : tree.children(postmaster)) {
+    const auto arguments = system::process_arguments(child.pid);
+    if (!arguments) continue;
+    const std::string title = arguments->empty() ? "" : arguments->front() + " ";
+    const bool is_receiver = !is_client_backend(title) && title.contains(": walreceiver ");
+    if (is_receiver) {
+      if (const auto pidfd = system::open_pidfd_of(child)) (void)system::send_signal(*pidfd, SIGTERM);  // ESRCH: gone
+    }
+    if (is_receiver || !title.starts_with("postgres: ")) is_gone = false;
+  }
+  return is_gone && !tree.overflowed();
+}
+
 void dismiss_archiver(pid_t postmaster) {
   system::ProcessTree tree(1024);
   for (const system::ProcessStat& child : tree.children(postmaster)) {

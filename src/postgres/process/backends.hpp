@@ -26,6 +26,9 @@ struct Backends {
 };
 Backends backends_of(pid_t postmaster);
 
+// Tells the WAL receiver to exit. True only if there is none, nor any process that could turn out to be one.
+bool dismiss_wal_receiver(pid_t postmaster);
+
 // It ends after the file that it is at (pgarch_ArchiverCopyLoop); its archive_command gets no signal.
 void dismiss_archiver(pid_t postmaster);
 

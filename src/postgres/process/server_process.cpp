@@ -32,21 +32,6 @@ bool signal_process(const system::ProcessStat& process, int signal) {
   return pidfd && system::send_signal(*pidfd, signal);
 }
 
-// A child has no title between its fork and its start, and none once it has ended.
-bool dismiss_wal_receiver(pid_t postmaster) {
-  system::ProcessTree tree;
-  bool is_gone = true;
-  for (const system::ProcessStat& child : tree.children(postmaster)) {
-    const auto arguments = system::process_arguments(child.pid);
-    if (!arguments) continue;
-    const std::string title = arguments->empty() ? "" : arguments->front() + " ";
-    const bool is_receiver = !is_client_backend(title) && title.contains(": walreceiver ");
-    if (is_receiver) signal_process(child, SIGTERM);
-    if (is_receiver || !title.starts_with("postgres: ")) is_gone = false;
-  }
-  return is_gone && !tree.overflowed();
-}
-
 std::optional<ServerProcess> ServerProcess::find(pid_t postmaster, std::string_view in_title) {
   system::ProcessTree tree(64);  // it is among the first children
   for (const system::ProcessStat& child : tree.children(postmaster)) {

@@ -14,9 +14,6 @@ namespace matriarch::postgres {
 // Signals this very process, never a later one with its number. False if it has ended.
 bool signal_process(const system::ProcessStat& process, int signal);
 
-// Tells the WAL receiver to exit. True only if there is none, nor any process that could turn out to be one.
-bool dismiss_wal_receiver(pid_t postmaster);
-
 class ServerProcess {
  public:
   // Nothing: recovery is over, or has not begun.

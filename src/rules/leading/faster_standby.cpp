@@ -63,9 +63,8 @@ FasterStandbys faster_standbys(const Situation& s) {
     const succession::Candidate member = succession::candidate_of(name, *answer, cluster(s));
     if (!succession::ready_sooner(member, winner, all)) continue;
     faster.all.insert(name);
-    // Its own position may count WAL that is written, but not flushed yet.
-    const bool has_flushed = succession::has_received_all(name, s.seen.postgres) ||
-                             succession::has_all({member.at.timeline, member.whole_records_to}, winner.at);
+    const bool has_flushed =
+        succession::has_received_all(name, s.seen.postgres) || succession::has_replayed_all_of(winner, member);
     if (has_flushed && (!sync_requested(s) || succession::can_stand_in_for(winner, member, all)))
       faster.with_all_wal.insert(name);
   }
@@ -114,8 +113,10 @@ Plan record_faster_standbys(const Situation& s) {
   return plan;
 }
 
+// One answer rules no standby out: it may be turning to this node just then. While replay works, waiting costs nothing.
 bool faster_standby_may_come(const Situation& s) {
   if (!may_yield(s)) return false;
+  if (s.seen.postgres.replay_hold == model::ReplayHold::kNothing && !other_standbys(s).empty()) return true;
   const FasterStandbys faster = faster_standbys(s);
   return !faster.all.empty() || !faster.asked_again.empty();
 }
@@ -127,7 +128,7 @@ Plan await_faster_standby(const Situation& s) {
   if (s.seen.peers_asked_at < won_at(s) || s.seen.now >= s.seen.peers_asked_at + kBetweenLooksAtOthers) {
     FasterStandbys faster = faster_standbys(s);
     faster.all.merge(faster.asked_again);
-    plan.needs.poll_peers = std::move(faster.all);
+    plan.needs.poll_peers = faster.all.empty() ? other_standbys(s) : std::move(faster.all);
   }
   return plan;
 }

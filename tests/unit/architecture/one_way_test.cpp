@@ -82,7 +82,7 @@ const std::vector<Way> kWays{
      "model/failure|(client|ctl|main|operations|pod|routers|setup)/.*|"
      // These catch what they throw, and return it.
      "postgres/files/(kept_wal|server_files|side_directory|workplace)|postgres/configuration/parameter_trial|"
-     "consensus/membership/identity"},
+     "postgres/cache/.*|consensus/membership/identity"},
     {"TakingABaseBackup", R"("--pgdata=" \+ .*"(--wal-method|-X))", R"({"--pgdata=" + into, "-X", "stream"})", ".*",
      "postgres/formats/tool_options"},
 };
