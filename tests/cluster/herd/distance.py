@@ -12,9 +12,14 @@ from .network import Network, ip
 TUNSETIFF, TAP_WITHOUT_HEADER = 0x400454ca, 0x1002
 
 
-def tap(name: str, bridge: str) -> int:
+def open_tap(name: str) -> int:
     device = os.open("/dev/net/tun", os.O_RDWR)
     fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH22x", name.encode(), TAP_WITHOUT_HEADER))
+    return device
+
+
+def tap(name: str, bridge: str) -> int:
+    device = open_tap(name)
     ip("link", "set", name, "master", bridge, "up")
     return device
 
