@@ -77,7 +77,6 @@ struct Takeover {
   std::optional<TakeoverTimes> before_lease_end;
   std::string how = {};           // "switchover", "stop" of its service, "restart" of this node, "forced", "failover"; empty: not known
   Lsn published = {};             // how far the leader before had said that it was
-  MemberName lost_primary = {};   // if `from` held the lock as a standby, and was never promoted
   bool operator==(const Takeover&) const = default;
 };
 

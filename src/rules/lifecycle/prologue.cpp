@@ -57,8 +57,7 @@ std::optional<model::Takeover> takeover(const Situation& s) {
           .has_all_wal = has_all_confirmed_wal(s),
           .before_lease_end = std::get<model::Electing>(s.memory.role).before_lease_end,
           .how = how_the_lead_came(s),
-          .published = cluster(s).status.optime,
-          .lost_primary = before && before->leader_member() && before->leader_member()->role == "replica" ? s.memory.predecessors.writer : model::MemberName()};
+          .published = cluster(s).status.optime};
 }
 Plan remember_leader(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
@@ -133,7 +132,6 @@ std::vector<model::Action> events_of_promotion(const Situation& s) {
   const auto& won = as_leader(s).takeover;
   if (!won) return {model::RecordEvent{"promoted", {}}};
   boost::json::object details = describe(*won, s.seen.now);
-  if (!won->lost_primary.empty()) details["replaces"] = won->lost_primary.text;
   details["how"] = won->how;
   details["timeline"] = s.seen.postgres.timeline.value;
   const bool is_safe = won->has_all_wal || won->how == "restart";
