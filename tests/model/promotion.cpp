@@ -72,6 +72,7 @@ void claim_timeline(Steps& steps, NodeId id) {
 // after all, for which it must write its own record again. Any node may be lost in between.
 void yield(Steps& steps, NodeId id) {
   const State& now = steps.now;
+  if (now.nodes[id].is_incomplete) return;  // the rule not-elected comes first, as before a promotion
   if (now.key != id || now.sync.leader != id || now.sync.is_sealed()) return;
   const NodeSet able = steps.those([&](const Node& node) {
     return node.is_standby() && !node.is_incomplete &&
