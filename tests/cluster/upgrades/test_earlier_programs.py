@@ -89,6 +89,7 @@ def test_nodes_are_upgraded_in_any_order(build, partner, order):
             watch.judge(nothing_may_be_lost=True)
         assert herd.leader() is nodes["primary"]
         assert [node.postmaster() for node in herd.nodes] == postmasters
+        herd.programs = nodes["primary"].programs  # the package replaces the command too
         system.wait_until(lambda: herd.ctl("status").returncode == 0, 20, lambda: herd.ctl("status").stdout)
 
 
