@@ -1,7 +1,6 @@
 """The standby that is ready first is promoted, and it has every acknowledged commit (docs/failover-time.md)."""
 import contextlib
 import json
-import time
 
 import pytest
 from herd import system
@@ -22,10 +21,12 @@ def with_a_slow_standby(build, pinned=False, **dynamic):
             slow.extra["tags"] = {"sync_priority": 2}
             slow.write_settings()
             herd.do("reload", herd.scope, slow.name, "--force")
-        with Client(herd.nodes, pause_s=0.02) as client, slow_replay(slow.find("startup")[0]):
+        with Client(herd.nodes, pause_s=0.02) as client, contextlib.ExitStack() as slowness:
+            slowness.enter_context(slow_replay(slow.find("startup")[0]))
             client.wait_for_acks(20)
             primary.query("CREATE TABLE backlog AS SELECT generate_series(1, 1500000)")
             system.wait_until(lambda: slow.status()["matriarch"].get("replay_takes_ms", 0) > 10000, 30, "it knows that it is slow")
+            slow.end_slowness = slowness.close
             yield herd, primary, slow, fast, client
 
 
@@ -39,8 +40,8 @@ def test_the_synchronous_role_moves_to_the_faster_one(build):
 @pytest.mark.parametrize("mode", [pytest.param(True, marks=pytest.mark.smoke), "quorum", False])
 def test_a_failover_promotes_the_faster_one(build, mode):
     with with_a_slow_standby(build, pinned=mode is True, synchronous_mode=mode, ttl=8, retry_timeout=3) as (herd, primary, slow, fast, client):
-        expected = herd.report()["failover"]
-        assert expected["successor"] == fast.name and expected["expected_seconds"] < 12
+        report = herd.report()
+        assert report["failover"]["successor"] == fast.name and "failover_slow" not in {cause["code"] for cause in report["because"]}
         herd.kill(primary)
         assert client.wait_for_acks(20, 25, other_than=primary) is fast
         assert not (mode and client.lost(fast)) and fast.status()["timeline"] == 2
@@ -53,9 +54,9 @@ def test_nofailover_still_applies(build):
         herd.do("reload", herd.scope, fast.name, "--force")
         system.wait_until(lambda: "failover_slow" in herd.causes(), 30, "status warns")
         herd.kill(primary)
-        system.wait_until(lambda: "promote" in slow.log.read_text(errors="replace").rpartition("taking over")[2], 30, "its promotion begins")
-        time.sleep(2)
-        assert fast.query("SELECT pg_is_in_recovery()") == [(True,)]
+        system.wait_until(lambda: (slow.data / "promote").exists(), 30, "the slow one is told to promote")
+        slow.end_slowness()
+        assert client.wait_for_acks(20, 60, other_than=primary) is slow and not client.lost(slow)
 
 
 def test_a_switchover_takes_the_faster_one(build):
