@@ -26,7 +26,7 @@ if(MATRIARCH_PORTABLE)
 else()
   set(CPACK_DEBIAN_MATRIARCH_PACKAGE_SHLIBDEPS ON)
 endif()
-set(CPACK_DEBIAN_MATRIARCH_PACKAGE_RECOMMENDS "postgresql-client, iproute2")  # `route console` runs psql, and a follower ss
+set(CPACK_DEBIAN_MATRIARCH_PACKAGE_RECOMMENDS "postgresql-client, iproute2")  # `route console` runs psql, and a router agent runs ss
 set(CPACK_DEBIAN_MATRIARCH_PACKAGE_SUGGESTS postgresql)  # it starts a server, which an application's host must not get
 set(CPACK_DEBIAN_MATRIARCH_DEBUGINFO_PACKAGE ON)
 set(CPACK_DEBIAN_MATRIARCH_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/packaging/debian/preinst ${PROJECT_SOURCE_DIR}/packaging/debian/postinst

@@ -30,7 +30,7 @@ Console::Console(Context& context, const std::string& cluster, operations::Lane 
     : context_(context),
       cluster_(cluster),
       services_(std::make_shared<client::CommandServices>(context, cluster)),
-      follower_(services_, lane, [this](const std::string& line) { say(line); }) {
+      requester_(services_, lane, [this](const std::string& line) { say(line); }) {
   context.read(cluster);  // says so at once if there is no such cluster
 }
 
@@ -47,7 +47,7 @@ void Console::say(const std::string& text) {
 }
 
 std::optional<Operation> Console::find() {
-  return services_->run(follower_.find());
+  return services_->run(requester_.find());
 }
 
 std::optional<Operation> Console::find(const std::string& name) {
@@ -68,35 +68,35 @@ void Console::require_free_lane() {
 
 Operation Console::check(Operation operation) {
   operation.actor = client::own_actor();
-  Operation checked = services_->run(follower_.drive_here(
+  Operation checked = services_->run(requester_.drive_here(
       std::move(operation), [](const Operation& now) { return !now.only_checks() && !now.is_dry_run; }));
   checked.lines.clear();
   return checked;
 }
 
 Operation Console::run_here(Operation operation) {
-  return services_->run(follower_.drive_here(std::move(operation), [](const Operation&) { return false; }));
+  return services_->run(requester_.drive_here(std::move(operation), [](const Operation&) { return false; }));
 }
 
 Operation Console::submit(Operation operation) {
   if (context_.asks_member()) return run_here(std::move(operation));
-  services_->run(follower_.submit(std::move(operation)));
+  services_->run(requester_.submit(std::move(operation)));
   return follow(false);
 }
 
 Operation Console::pass_on(const operations::Word& word, const operations::Unwritten& unwritten) {
   wants_way_back_ = word.what == operations::Word::What::kRollback;
-  services_->run(follower_.pass_on(word, unwritten));
+  services_->run(requester_.pass_on(word, unwritten));
   return follow(false);
 }
 
 Operation Console::follow(bool is_patient) {
-  follower_.goes_on = [this, is_patient](const Operation& now) {
+  requester_.goes_on = [this, is_patient](const Operation& now) {
     say_what_interrupt_means(now);
     return now.offers.empty() && (has_patience(now) || is_patient) &&
            (!wants_way_back_ || now.rollback.refusal.empty());
   };
-  Operation followed = services_->run(follower_.follow());
+  Operation followed = services_->run(requester_.follow());
   say_on_interrupt(nullptr);
   return followed;
 }
@@ -110,7 +110,7 @@ bool Console::has_patience(const Operation& operation) {
     say("    waiting: " + operation.stopped);
   }
   // Only an operation that needs every member waits without a limit. The others give up by themselves.
-  return now < stuck_since_.value_or(now) + kPatienceWithMember || !operations::table_of(operation).needs_everybody();
+  return now < stuck_since_.value_or(now) + kPatienceWithMember || !operations::machine_of(operation).needs_everybody();
 }
 
 int Console::plan(const Operation& found, const operations::Word& word) {
@@ -130,7 +130,7 @@ int Console::go_on(const Operation& found, const OperationOptions& options, cons
                         options.attached, options.without};
   if (context_.is_dry_run() && found.state != State::kEnded) return plan(found, word);
   if (found.state == State::kEnded) say("It has ended while nobody followed it:");
-  follower_.notes_end = !context_.is_dry_run();
+  requester_.notes_end = !context_.is_dry_run();
   Operation operation = pass_on(word, unwritten);
   if (options.rollback && operation.rollback.needs_consent) {
     say(operation.rollback.refusal);

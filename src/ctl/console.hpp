@@ -5,7 +5,7 @@
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/tally.hpp"
-#include "operations/driver/follower.hpp"
+#include "operations/driver/requester.hpp"
 
 namespace matriarch::ctl {
 
@@ -66,7 +66,7 @@ class Console {
   std::string cluster_;
   Tally tally_{context_};
   std::shared_ptr<client::CommandServices> services_;
-  operations::Follower follower_;
+  operations::Requester requester_;
   std::optional<std::chrono::steady_clock::time_point> stuck_since_;
   bool wants_way_back_ = false;
 };

@@ -10,7 +10,7 @@
 #include "postgres/archive/archive_gate.hpp"
 #include "postgres/configuration/configure.hpp"
 #include "postgres/files/server_files.hpp"
-#include "postgres/files/site_files.hpp"
+#include "postgres/files/local_files.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/server_parameters.hpp"
 #include "postgres/health/dead_clients.hpp"
@@ -117,7 +117,7 @@ asio::awaitable<Outcome> discard(Shared site, std::string why) {
   site->warn(fmt::format("removing the data directory {}: {}", site->data_directory(), why));
   auto remove = [path = site->data_directory()]() -> FileResult {
     auto removed = remove_data(path);
-    if (!removed) removed = shelter_site_files(path, false).and_then([&] { return rename_data(path, ".failed"); });
+    if (!removed) removed = shelter_local_files(path, false).and_then([&] { return rename_data(path, ".failed"); });
     return removed ? unmark_rewinding(path) : removed;
   };
   const auto removed = co_await on_file_thread(site->files, std::move(remove));

@@ -20,7 +20,7 @@
 #include "rest/certificates.hpp"
 #include "rest/commands.hpp"
 #include "rest/dashboard.hpp"
-#include "rest/followers.hpp"
+#include "rest/router_agents.hpp"
 #include "rest/gate.hpp"
 #include "rest/own_documents.hpp"
 #include "rest/reads.hpp"
@@ -431,8 +431,8 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
   asio::awaitable<std::optional<net::HttpResponse>> follow(Target target, net::HttpRequest request, net::ChunkWriter& writer) {
     const auto wall_now = world_.clocks.wall_now();
     if (!world_.events_after) co_return to_response(text(503, "no events are kept"), settings_->restapi, wall_now);
-    if (followers_ >= kMaxFollowers) co_return to_response(text(503, "too many clients follow the events"), settings_->restapi, wall_now);
-    const Counted counted(followers_);
+    if (router_agents_ >= kMaxFollowers) co_return to_response(text(503, "too many clients follow the events"), settings_->restapi, wall_now);
+    const Counted counted(router_agents_);
     Answer head = text(200, {});
     head.content_type = "text/event-stream";
     head.headers.push_back({"Cache-Control", "no-store"});
@@ -504,7 +504,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
   std::shared_ptr<CheckResults> check_results_ = std::make_shared<CheckResults>(executor_, world_.run_command, world_.clocks);
   Plots plots_{world_.read_peers, world_.history};
   Gate gate_;
-  Followers followers_of_routers_;
+  RouterAgents followers_of_routers_;
   Passwords passwords_;
   Listeners listeners_;
   ApiCounters counters_;
@@ -515,7 +515,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
   };
   Refusals refusals_;
   model::Instant first_look_due_{}, next_resolving_{};
-  int running_actions_ = 0, followers_ = 0, guests_ = 0;
+  int running_actions_ = 0, router_agents_ = 0, guests_ = 0;
   bool stopped_ = false, must_resolve_ = false;
 };
 

@@ -27,7 +27,7 @@ class ClusterMonitor {
   // The dynamic configuration now. Nothing: no primary answers.
   std::optional<boost::json::object> configuration_of_primary();
   // Asks for the members, every two seconds at most. The last known ones stay if nobody answers.
-  // `users`: they are told the router's state (rest/followers.hpp).
+  // `users`: they are told the router's state (rest/router_agents.hpp).
   void refresh(const std::string& users = {});
   // Who takes writes; with a limit of the lag, also who is fit to be read from. Nothing: nobody says that it is the
   // primary, or more than one does.

@@ -6,15 +6,15 @@ namespace matriarch::simulation {
 namespace {
 
 using operations::Phase;
-using operations::Table;
+using operations::StateMachine;
 using operations::Way;
 
 Bugs in_operations(const OperationBugs& bugs) {
   return {.operations = std::make_shared<OperationBugs>(bugs)};
 }
 
-Bugs with_table(void (*change)(Table&)) {
-  return in_operations({.change_table = change});
+Bugs with_machine(void (*change)(StateMachine&)) {
+  return in_operations({.change_machine = change});
 }
 
 Bugs in_import(OperationBugs bugs) {
@@ -22,8 +22,9 @@ Bugs in_import(OperationBugs bugs) {
   return in_operations(bugs);
 }
 
-void change_row(Table& table, Way way, Phase phase, std::string_view name, const operations::Rows& replacement) {
-  for (operations::Stage& stage : table.stages) {
+void change_row(StateMachine& machine, Way way, Phase phase, std::string_view name,
+                const operations::Rows& replacement) {
+  for (operations::Stage& stage : machine.stages) {
     for (operations::Row& row : stage.rows.rows) {
       if (stage.way != way || stage.phase != phase || row.name != name) continue;
       row = replacement.rows.front();
@@ -32,19 +33,19 @@ void change_row(Table& table, Way way, Phase phase, std::string_view name, const
   }
 }
 
-void leave_out_row(Table& table, Way way, Phase phase, std::string_view name) {
-  change_row(table, way, phase, name, operations::act("", {}));
+void leave_out_row(StateMachine& machine, Way way, Phase phase, std::string_view name) {
+  change_row(machine, way, phase, name, operations::act("", {}));
 }
 
-void hold_only_the_primary(Table& table) {
+void hold_only_the_primary(StateMachine& machine) {
   constexpr operations::Whom kPrimary{
       "", [](const operations::Turn& turn) { return operations::Words{turn.operation.primary}; }};
-  change_row(table, Way::kForward, Phase::kHold, "hold", operations::ask(operations::step::kHold, kPrimary));
+  change_row(machine, Way::kForward, Phase::kHold, "hold", operations::ask(operations::step::kHold, kPrimary));
 }
 
 // It takes the entry back, although the side may have been opened.
-void turn_back_when_opening_fails(Table& table) {
-  for (operations::Stage& stage : table.stages) {
+void turn_back_when_opening_fails(StateMachine& machine) {
+  for (operations::Stage& stage : machine.stages) {
     if (stage.phase != Phase::kStart || stage.rows.rows.front().name != "open-side") continue;
     stage.rows.rows.front().on_failure = [](operations::Turn& turn, const std::string& /*failure*/) {
       auto& import = turn.as<operations::Import>();
@@ -66,20 +67,25 @@ std::vector<NamedBug> operation_bugs() {
       {"nothing-kept-aside", "a restore replaces the primary's data without keeping it", kByChance,
        in_operations({.keeps_nothing_aside = true})},
       {"standbys-not-held", "only the primary is taken out of the cluster", kByChance,
-       with_table(hold_only_the_primary)},
+       with_machine(hold_only_the_primary)},
       {"promotion-not-noted", "a restore offers its way back after the new timeline has begun", kByChance,
-       with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kEndRecovery, "no-way-back"); })},
+       with_machine(
+           [](StateMachine& machine) { leave_out_row(machine, Way::kForward, Phase::kEndRecovery, "no-way-back"); })},
       {"start-not-noted", "an upgrade offers its way back after the new server has run", kByChance,
-       with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kStartPrimary, "may-run"); })},
+       with_machine(
+           [](StateMachine& machine) { leave_out_row(machine, Way::kForward, Phase::kStartPrimary, "may-run"); })},
       {"copy-not-noted", "an upgrade offers the standby that it copies anew as a way back", kByChance,
-       with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kEmptyKept, "no-way-back"); })},
+       with_machine(
+           [](StateMachine& machine) { leave_out_row(machine, Way::kForward, Phase::kEmptyKept, "no-way-back"); })},
       {"store-not-reset", "the store goes on telling who has the data of before", kByChance,
-       with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kReset, "reset-store"); })},
+       with_machine(
+           [](StateMachine& machine) { leave_out_row(machine, Way::kForward, Phase::kReset, "reset-store"); })},
       {"clients-left-waiting", "the way back does not let PgBouncer's clients in", kByChance,
-       with_table([](Table& table) { leave_out_row(table, Way::kBack, Phase::kResumeClients, "tell-poolers"); })},
+       with_machine(
+           [](StateMachine& machine) { leave_out_row(machine, Way::kBack, Phase::kResumeClients, "tell-poolers"); })},
       {"silent-ones-forgotten", "members whose part was left for later stay held", kByChance,
-       with_table([](Table& table) {
-         std::erase_if(table.stages, [](const operations::Stage& stage) { return stage.phase == Phase::kLate; });
+       with_machine([](StateMachine& machine) {
+         std::erase_if(machine.stages, [](const operations::Stage& stage) { return stage.phase == Phase::kLate; });
        })},
       {"late-step-obeyed", "a side of an import takes a step from a member that was replaced", kByChance,
        in_import({.obeys_late_steps = true})},
@@ -88,12 +94,14 @@ std::vector<NamedBug> operation_bugs() {
       {"sequences-left-behind", "a cut takes no sequences along", kByChance, in_import({.leaves_sequences = true})},
       {"side-not-closed", "a cut opens one side without closing the other", kByChance,
        in_import(
-           {.change_table = [](Table& table) { leave_out_row(table, Way::kForward, Phase::kCross, "close-side"); }})},
+           {.change_machine =
+                [](StateMachine& machine) { leave_out_row(machine, Way::kForward, Phase::kCross, "close-side"); }})},
       {"cut-taken-back", "a failure after the entry opens the side of before", kByChance,
-       in_import({.change_table = turn_back_when_opening_fails})},
+       in_import({.change_machine = turn_back_when_opening_fails})},
       {"side-left-closed", "a cut that is called off opens nothing", kByChance,
        in_import(
-           {.change_table = [](Table& table) { leave_out_row(table, Way::kForward, Phase::kUndo, "open-side"); }})},
+           {.change_machine =
+                [](StateMachine& machine) { leave_out_row(machine, Way::kForward, Phase::kUndo, "open-side"); }})},
   };
 }
 

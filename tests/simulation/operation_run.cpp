@@ -265,10 +265,10 @@ Options with_modes_for_operations(Options options) {
 void plant_bug_in_tables(const Options& options, OperationsWorld& world) {
   using namespace operations;
   const auto& bugs = options.bugs.operations;
-  if (!bugs || bugs->change_table == nullptr) return;
+  if (!bugs || bugs->change_machine == nullptr) return;
   for (const Operation::Kind& kind : std::vector<Operation::Kind>{
            RollingRestart(), Restore(), MajorUpgrade(), BackupRun(), Rotation(), StoreMove(), Import(), Renewal()})
-    bugs->change_table(world.tables.emplace_back(table_of(Operation(kind))));
+    bugs->change_machine(world.machines.emplace_back(machine_of(Operation(kind))));
 }
 
 void strike_beside_operation(Scene& scene, int number, const std::string& driver, const std::string& primary) {

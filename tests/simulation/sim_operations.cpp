@@ -5,8 +5,8 @@
 #include "agent/unexpected.hpp"
 #include "model/json_fields.hpp"
 #include "operations/driver/desk.hpp"
-#include "operations/driver/follower.hpp"
 #include "operations/driver/held_key.hpp"
+#include "operations/driver/requester.hpp"
 #include "simulation/sim_node.hpp"
 #include "simulation/sim_process.hpp"
 #include "store/sightings.hpp"
@@ -69,10 +69,10 @@ class SimDriverWorld final : public operations::ServicesWithStore {
   AgentProcess& process_;
 };
 
-operations::Driver::Tables tables_in(Stage& stage) {
-  return [&stage](const operations::Operation& operation) -> const operations::Table& {
-    const auto& changed = stage.operations->tables;
-    return changed.empty() ? operations::table_of(operation) : changed.at(operation.kind.index());
+operations::Driver::Machines tables_in(Stage& stage) {
+  return [&stage](const operations::Operation& operation) -> const operations::StateMachine& {
+    const auto& changed = stage.operations->machines;
+    return changed.empty() ? operations::machine_of(operation) : changed.at(operation.kind.index());
   };
 }
 
@@ -179,10 +179,10 @@ asio::awaitable<Answer> SimMember::begin_import(std::string move_clients) {
   operations::Operation operation(import);
   operation.way = operations::Way::kForward;
   operation.phase = operations::Phase::kPrepare;
-  operations::Follower follower(world_, operations::Lane::kCluster, [](const std::string&) {});
+  operations::Requester requester(world_, operations::Lane::kCluster, [](const std::string&) {});
   Answer answer{202, ""};
   try {
-    co_await follower.submit(std::move(operation));
+    co_await requester.submit(std::move(operation));
   } catch (const operations::Failure& failure) {
     answer = {409, failure.what()};
   }

@@ -16,7 +16,7 @@ struct OperationBugs {
   bool obeys_any_driver = false;
   bool hold_is_volatile = false;  // a power cut ends it
   bool keeps_nothing_aside = false;
-  void (*change_table)(operations::Table&) = nullptr;
+  void (*change_machine)(operations::StateMachine&) = nullptr;
   bool is_of_import = false;
   bool obeys_late_steps = false, closes_after_the_mark = false, leaves_sequences = false;
 };
@@ -32,11 +32,11 @@ struct WorkDirectory {
 // What outlives the processes, and what the checks go by.
 struct OperationsWorld {
   std::map<NodeId, WorkDirectory> work;
-  std::vector<operations::Table> tables;  // with a deliberate bug, by kind
-  std::string new_system_id;              // of the last pg_upgrade
-  Position target;                        // of the restore
-  std::optional<Position> before;         // where the primary has stopped, until the cluster serves again
-  int result = -1;                        // the branch that every leader has from now on; -1: nothing is given up
+  std::vector<operations::StateMachine> machines;  // with a deliberate bug, by kind
+  std::string new_system_id;                       // of the last pg_upgrade
+  Position target;                                 // of the restore
+  std::optional<Position> before;                  // where the primary has stopped, until the cluster serves again
+  int result = -1;  // the branch that every leader has from now on; -1: nothing is given up
   bool clients_are_paused = false;
   std::optional<std::int64_t> hangs_from;  // the first step at this sequence or later hangs, unless it cannot be ended
   std::weak_ptr<void> hanging;             // lives while that step does

@@ -10,7 +10,7 @@
 #include "model/authorship.hpp"
 #include "model/json_text.hpp"
 #include "model/masks.hpp"
-#include "operations/tables/site_pair.hpp"
+#include "operations/machines/site_pair.hpp"
 #include "settings/dynamic.hpp"
 #include "settings/restart_needs.hpp"
 

@@ -4,7 +4,7 @@
 
 #include "client/operations/command_services.hpp"
 #include "operations/driver/assignment.hpp"
-#include "operations/tables/members.hpp"
+#include "operations/machines/members.hpp"
 
 namespace matriarch::client {
 

@@ -3,8 +3,8 @@
 #include "checks/operation.hpp"
 #include "checks/words.hpp"
 #include "client/client.hpp"
-#include "operations/tables/orders.hpp"
-#include "operations/tables/site_pair.hpp"
+#include "operations/machines/orders.hpp"
+#include "operations/machines/site_pair.hpp"
 
 namespace matriarch::client {
 namespace {

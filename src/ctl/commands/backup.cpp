@@ -8,7 +8,7 @@
 #include "model/json_fields.hpp"
 #include "model/quantity.hpp"
 #include "node_files/backup_repository.hpp"
-#include "operations/tables/repository.hpp"
+#include "operations/machines/repository.hpp"
 #include "setup/nodes/new_node.hpp"
 
 namespace matriarch::ctl {

@@ -128,9 +128,9 @@ routers::WayIn way_in_for(const DsnRequest& request, const model::Settings& sett
     return {.kind = routers::WayIn::kVirtualIp,
             .addresses = {{vip.substr(0, vip.find('/')), settings.postgresql.connect_address.port}}};
   }
-  const auto follower =
+  const auto with_agent =
       std::ranges::find(routers.begin(), elsewhere.begin(), model::RouterKind::kDirect, &model::Router::kind);
-  if (follower != elsewhere.begin() && way.wanted == routers::WantedServer::kPrimary) way.router = *follower;
+  if (with_agent != elsewhere.begin() && way.wanted == routers::WantedServer::kPrimary) way.router = *with_agent;
   return way;
 }
 

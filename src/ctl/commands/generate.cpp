@@ -21,7 +21,7 @@
 #include "node_files/passwords.hpp"
 #include "routers/addresses.hpp"
 #include "routers/connections.hpp"
-#include "routers/follower.hpp"
+#include "routers/router_agent.hpp"
 #include "routers/setup/generated_router.hpp"
 #include "routers/setup/pooler_program.hpp"
 #include "routers/written_file.hpp"

@@ -4,7 +4,7 @@
 #include "ctl/console.hpp"
 #include "model/json_fields.hpp"
 #include "operations/driver/desk.hpp"
-#include "operations/tables/manual.hpp"
+#include "operations/machines/manual.hpp"
 
 namespace matriarch::ctl {
 namespace {

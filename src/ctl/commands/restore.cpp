@@ -4,7 +4,7 @@
 #include "ctl/asking/target_options.hpp"
 #include "ctl/commands/restore_table.hpp"
 #include "ctl/console.hpp"
-#include "operations/tables/kinds.hpp"
+#include "operations/machines/kinds.hpp"
 
 namespace matriarch::ctl {
 namespace {

@@ -6,7 +6,7 @@
 #include "model/quantity.hpp"
 #include "model/shell_word.hpp"
 #include "model/visible_text.hpp"
-#include "operations/tables/kinds.hpp"
+#include "operations/machines/kinds.hpp"
 
 namespace matriarch::ctl {
 namespace {

@@ -3,7 +3,7 @@
 #include "ctl/console.hpp"
 #include "ctl/showing/handover_warnings.hpp"
 #include "model/timestamp.hpp"
-#include "operations/tables/kinds.hpp"
+#include "operations/machines/kinds.hpp"
 
 namespace matriarch::ctl {
 namespace {

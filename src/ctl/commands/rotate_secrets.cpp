@@ -4,7 +4,7 @@
 #include "ctl/asking/durations.hpp"
 #include "ctl/console.hpp"
 #include "host/pod.hpp"
-#include "operations/tables/next.hpp"
+#include "operations/machines/next.hpp"
 #include "routers/setup/router_setup.hpp"
 
 namespace matriarch::ctl {

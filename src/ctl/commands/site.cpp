@@ -5,7 +5,7 @@
 #include "ctl/console.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
-#include "operations/tables/site_pair.hpp"
+#include "operations/machines/site_pair.hpp"
 
 namespace matriarch::ctl {
 namespace {

@@ -7,8 +7,8 @@
 #include "model/json_text.hpp"
 #include "model/quantity.hpp"
 #include "model/timestamp.hpp"
-#include "operations/driver/follower.hpp"
-#include "operations/tables/kinds.hpp"
+#include "operations/driver/requester.hpp"
+#include "operations/machines/kinds.hpp"
 
 namespace matriarch::operations {
 
@@ -150,8 +150,8 @@ asio::awaitable<Answer> submit(std::shared_ptr<DriverServices> services, DeskReq
   operation.actor = request.actor;
   operation.finishes = body.finish;
   operation.is_dry_run = body.dry_run;
-  Follower follower(services, lane_of(operation), [](const std::string&) { throw Failure("a backup is under way"); });
-  co_await follower.submit(operation);
+  Requester requester(services, lane_of(operation), [](const std::string&) { throw Failure("a backup is under way"); });
+  co_await requester.submit(operation);
   co_return document(202, operation);
 }
 
@@ -159,16 +159,16 @@ asio::awaitable<Answer> serve(std::shared_ptr<DriverServices> services, DeskRequ
   const DeskBody body = read_body(request);
   if (request.action != "follow" && !request.why_files_are_closed.empty()) throw Failure(request.why_files_are_closed);
   if (request.action == "submit") co_return co_await submit(services, request, body);
-  Follower follower(services, body.kind == "backup" ? Lane::kBackups : Lane::kCluster, [](const std::string&) {});
-  auto operation = co_await follower.find();
+  Requester requester(services, body.kind == "backup" ? Lane::kBackups : Lane::kCluster, [](const std::string&) {});
+  auto operation = co_await requester.find();
   if (!operation) co_return Answer{404, "no operation is under way, or has ended lately"};
   if (request.action == "follow") {
     const model::Instant until = services->clock().now() + 10s;
-    follower.goes_on = [&](const Operation& now) {
+    requester.goes_on = [&](const Operation& now) {
       return now.said <= body.from_line && services->clock().now() < until;
     };
-    follower.notes_end = request.actor == operation->actor;  // a monitor's look does not count as the operator's
-    const Operation followed = co_await follower.follow();
+    requester.notes_end = request.actor == operation->actor;  // a monitor's look does not count as the operator's
+    const Operation followed = co_await requester.follow();
     co_return document(200, followed, body.from_line);
   }
   if (operation->state == State::kEnded || lane_of(*operation) == Lane::kBackups)
@@ -178,8 +178,8 @@ asio::awaitable<Answer> serve(std::shared_ptr<DriverServices> services, DeskRequ
   const std::int64_t said = operation->said;
   const Word word = word_in(request.action, body);
   const Unwritten no_secrets;
-  co_await follower.pass_on(word, no_secrets);
-  const auto afterwards = co_await follower.find();
+  co_await requester.pass_on(word, no_secrets);
+  const auto afterwards = co_await requester.find();
   co_return document(202, afterwards.value_or(*operation), said);
 }
 

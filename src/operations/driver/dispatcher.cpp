@@ -2,7 +2,7 @@
 
 #include "model/json_fields.hpp"
 #include "operations/driver/desk.hpp"
-#include "operations/driver/follower.hpp"
+#include "operations/driver/requester.hpp"
 
 namespace matriarch::operations {
 
@@ -24,11 +24,11 @@ std::string version_of(const json::object& record) {
 }  // namespace
 
 Dispatcher::Dispatcher(std::shared_ptr<ServicesWithStore> services, Lane lane, ports::Journal& journal,
-                       Driver::Tables tables)
+                       Driver::Machines machines)
     : services_(std::move(services)),
       lane_(lane),
       journal_(journal),
-      tables_(std::move(tables)),
+      machines_(std::move(machines)),
       alarm_(services_->executor(), services_->clock()) {}
 
 void Dispatcher::wake() {
@@ -92,7 +92,7 @@ asio::awaitable<void> Dispatcher::drive(Operation operation, json::object record
     keep_in_journal(now, told);
     return true;
   };
-  co_await driver_.emplace(services_, std::move(operation), std::move(watch), delegate, tables_)
+  co_await driver_.emplace(services_, std::move(operation), std::move(watch), delegate, machines_)
       .drive(std::move(record), false);
   alarm_.ring();
   co_await services_->clock().sleep_until(services_->clock().now() + 10ms);

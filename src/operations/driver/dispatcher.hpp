@@ -9,7 +9,7 @@ namespace matriarch::operations {
 class Dispatcher {
  public:
   Dispatcher(std::shared_ptr<ServicesWithStore> services, Lane lane, ports::Journal& journal,
-             Driver::Tables tables = table_of);
+             Driver::Machines machines = machine_of);
 
   // For as long as the agent lives.
   boost::asio::awaitable<void> run();
@@ -25,7 +25,7 @@ class Dispatcher {
   std::shared_ptr<ServicesWithStore> services_;
   Lane lane_;
   ports::Journal& journal_;
-  Driver::Tables tables_;
+  Driver::Machines machines_;
   agent::Alarm alarm_;
   std::optional<Driver> driver_;
   std::string seen_;  // what changes with each write of the record; empty: there is none

@@ -4,7 +4,7 @@
 
 #include "model/json_fields.hpp"
 #include "model/timestamp.hpp"
-#include "operations/tables/members.hpp"
+#include "operations/machines/members.hpp"
 
 namespace matriarch::operations {
 
@@ -45,12 +45,12 @@ Reports reports_of(DriverServices& services, View cluster) {
 }
 
 Driver::Driver(std::shared_ptr<DriverServices> services, Operation operation, Watch watch, Delegation delegation,
-               Tables tables)
+               Machines machines)
     : services_(std::move(services)),
       operation_(std::move(operation)),
       watch_(std::move(watch)),
       delegation_(delegation),
-      tables_(std::move(tables)),
+      machines_(std::move(machines)),
       alarm_(services_->executor(), services_->clock()) {}
 
 Driver::~Driver() {
@@ -62,7 +62,7 @@ asio::awaitable<void> Driver::drive(json::object found, bool hands_over) {
   hands_over_ = hands_over;
   known_ = std::move(found);
   follows_lost_driver_ = !operation_.lease.runner.empty();
-  const Stage* stage = tables_(operation_).find(operation_.way, operation_.phase);
+  const Stage* stage = machines_(operation_).find(operation_.way, operation_.phase);
   if (stage != nullptr && stage->begins_anew) operation_.row.clear();
   co_await run();
 }
@@ -132,8 +132,8 @@ std::optional<Order> Driver::advance() {
   for (int rows = 0; !has_to_let_go(); ++rows) {
     if (rows == kMostRowsAtOnce) throw Failure("its table goes round in a circle at " + operation_.row);
     reports_.waited = std::chrono::duration_cast<model::Milliseconds>(services_->clock().now() - row_began_at_);
-    const Table& table = tables_(operation_);
-    Move move = next(table, std::move(operation_), reports_);
+    const StateMachine& machine = machines_(operation_);
+    Move move = next(machine, std::move(operation_), reports_);
     operation_ = std::move(move.operation);
     if (move.order) return std::move(move.order);
     begin_row();

@@ -8,7 +8,7 @@
 #include "agent/alarm.hpp"
 #include "operations/driver/assignment.hpp"
 #include "operations/driver/record.hpp"
-#include "operations/tables/next.hpp"
+#include "operations/machines/next.hpp"
 
 namespace matriarch::operations {
 
@@ -18,14 +18,14 @@ class Driver {
  public:
   // Is called after each change, with the lines that are not in the record. It returns false to stop the driver.
   using Watch = std::function<bool(const Operation&)>;
-  using Tables = std::function<const Table&(const Operation&)>;
+  using Machines = std::function<const StateMachine&(const Operation&)>;
   using Tell = std::function<void(const std::string& line)>;
   // Runs another operation for which a row of this one asks, and ends the assignment with its outcome.
   using Delegation = boost::asio::awaitable<void> (*)(std::shared_ptr<DriverServices>, std::shared_ptr<Assignment>,
                                                       Operation, bool has_record, Tell);
 
   Driver(std::shared_ptr<DriverServices> services, Operation operation, Watch watch, Delegation delegation,
-         Tables tables = table_of);
+         Machines machines = machine_of);
   Driver(const Driver&) = delete;
   Driver& operator=(const Driver&) = delete;
   ~Driver();
@@ -61,7 +61,7 @@ class Driver {
   Operation operation_;
   Watch watch_;
   Delegation delegation_;
-  Tables tables_;
+  Machines machines_;
   agent::Alarm alarm_;
   std::string token_ = services_->random_id();
   bool has_record_ = false, hands_over_ = false, is_done_ = false;

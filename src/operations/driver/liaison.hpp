@@ -7,7 +7,7 @@
 #include "agent/alarm.hpp"
 #include "model/other_site.hpp"
 #include "operations/driver/services.hpp"
-#include "operations/tables/site_pair.hpp"
+#include "operations/machines/site_pair.hpp"
 #include "ports/journal.hpp"
 
 namespace matriarch::operations {

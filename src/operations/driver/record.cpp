@@ -2,7 +2,7 @@
 
 #include "model/json_fields.hpp"
 #include "model/store_move.hpp"
-#include "operations/tables/next.hpp"
+#include "operations/machines/next.hpp"
 
 namespace matriarch::operations {
 namespace {
@@ -39,12 +39,13 @@ void for_each_part(Progress& progress, const Visit& visit) {
 
 // What `status` shows of it. This is derived anew at each write, and read_record() passes it over.
 json::object summary_for_status(const Operation& operation) {
-  const Table& table = table_of(operation);
-  const Stage* stage = table.find(operation.way, operation.phase);
-  const bool can_go_back = table.needs_everybody() && operation.way == Way::kForward && table.has_way_back(operation);
+  const StateMachine& machine = machine_of(operation);
+  const Stage* stage = machine.find(operation.way, operation.phase);
+  const bool can_go_back =
+      machine.needs_everybody() && operation.way == Way::kForward && machine.has_way_back(operation);
   json::array steps;
   std::size_t number = 0;
-  for (const Stage* planned : plan_of(table, operation)) {
+  for (const Stage* planned : plan_of(machine, operation)) {
     steps.emplace_back(sentence_of(*planned, operation));
     if (planned == stage) number = steps.size();
   }
@@ -83,7 +84,8 @@ std::optional<Phase> phase_named(const std::string& name) {
 // Format 1, of release 0.2.0, has only the name of the present step. That says enough where the operation leaves a
 // whole cluster. The others have moved directories in a way that no step of today takes back.
 void read_format_1(const json::object& record, Operation& operation) {
-  if (table_of(operation).needs_everybody()) throw Failure("0.2.0 has begun it, and 0.4.0 is the last that can end it");
+  if (machine_of(operation).needs_everybody())
+    throw Failure("0.2.0 has begun it, and 0.4.0 is the last that can end it");
   operation.phase = phase_named(text_at(record, "step"));
   operation.way = Way::kForward;
   operation.state = record.contains("stopped") ? State::kStopped : State::kRunning;
@@ -114,7 +116,7 @@ std::pair<model::Ledger::Kind, model::Ledger> ledger_with(const model::Cluster& 
 
 std::string command_of(const Operation& operation) {
   if (operation.goes_back()) return operation.rollback_command();
-  return operation.state == State::kWaits ? operation.name() + " --finish" : table_of(operation).command(operation);
+  return operation.state == State::kWaits ? operation.name() + " --finish" : machine_of(operation).command(operation);
 }
 
 json::object write_record(const Operation& operation) {
@@ -138,7 +140,7 @@ std::optional<Operation> read_record(const json::object& record) {
     const json::value* format = record.if_contains("format");
     if (format == nullptr) read_format_1(record, operation);
     if (format != nullptr && *format != kFormat) throw Failure("no such format");
-    if (operation.phase && table_of(operation).find(operation.way, operation.phase) == nullptr)
+    if (operation.phase && machine_of(operation).find(operation.way, operation.phase) == nullptr)
       throw Failure("no such phase");
     return operation;
   } catch (const Failure& cause) {

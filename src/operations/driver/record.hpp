@@ -1,7 +1,7 @@
 // An operation in the store.
 #pragma once
 
-#include "operations/tables/orders.hpp"
+#include "operations/machines/orders.hpp"
 
 namespace matriarch::operations {
 

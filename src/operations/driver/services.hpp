@@ -3,7 +3,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
-#include "operations/tables/orders.hpp"
+#include "operations/machines/orders.hpp"
 #include "ports/clock.hpp"
 #include "ports/store.hpp"
 

@@ -20,7 +20,7 @@ std::string could_not_ask(const QueryError& error) {
 }  // namespace
 
 asio::awaitable<model::Result<model::Activity>> ActivityDesk::look() {
-  const auto turn = co_await turn_.take(site_->tool_deadline());
+  const auto turn = co_await turn_.take(local_->tool_deadline());
   if (!turn) co_return std::unexpected("PostgreSQL has not answered the last question yet");
   if (!has_passed(last_holds_until_)) co_return last_;
   const Deadline began = std::chrono::steady_clock::now();
@@ -31,13 +31,13 @@ asio::awaitable<model::Result<model::Activity>> ActivityDesk::look() {
 }
 
 asio::awaitable<model::Result<model::Activity>> ActivityDesk::look_anew() {
-  if (!site_->is_running()) co_return std::unexpected(kHasNoSessions);
-  const auto limits = co_await read_connection_limits(*site_);
+  if (!local_->is_running()) co_return std::unexpected(kHasNoSessions);
+  const auto limits = co_await read_connection_limits(*local_);
   if (!limits) co_return std::unexpected(could_not_ask(limits.error()));
-  const auto seen = co_await read_sessions(*site_, Sessions::kAll);
+  const auto seen = co_await read_sessions(*local_, Sessions::kAll);
   if (!seen) co_return std::unexpected(could_not_ask(seen.error()));
   model::Activity activity = activity_of(*seen, *limits);
-  activity.disks = site_->board.now().disks;
+  activity.disks = local_->board.now().disks;
   for (model::DiskRoom& disk : activity.disks) disk.path = model::on_one_line(disk.path);
   co_return activity;
 }
@@ -47,8 +47,8 @@ asio::awaitable<model::Result<std::string, ActivityDesk::NotEnded>> ActivityDesk
   const auto not_ended = [](NotEnded::Why why, std::string says) {
     return std::unexpected(NotEnded{why, std::move(says)});
   };
-  if (!site_->is_running()) co_return not_ended(kIsOver, kHasNoSessions);
-  const auto seen = co_await read_sessions(*site_, Sessions::kAll);
+  if (!local_->is_running()) co_return not_ended(kIsOver, kHasNoSessions);
+  const auto seen = co_await read_sessions(*local_, Sessions::kAll);
   if (!seen) co_return not_ended(kHasFailed, could_not_ask(seen.error()));
   const auto found = std::ranges::find(seen->all, id, [](const auto& one) { return one.second.id(); });
   if (found == seen->all.end()) co_return not_ended(kIsOver, "that transaction is over, so nobody was ended");
@@ -61,7 +61,7 @@ asio::awaitable<model::Result<std::string, ActivityDesk::NotEnded>> ActivityDesk
   const Deadline deadline = deadline_in(model::kSessionEndsWithin);
   model::Backoff backoff(model::Milliseconds(10), model::Milliseconds(200));
   for (bool was_told = false; !has_passed(deadline); was_told = true) {
-    const auto told = co_await site_->session.query(sql, site_->tool_deadline());
+    const auto told = co_await local_->session.query(sql, local_->tool_deadline());
     last_holds_until_ = {};
     if (!told) co_return not_ended(kHasFailed, could_not_ask(told.error()));
     if (told->empty() && was_told) co_return who;

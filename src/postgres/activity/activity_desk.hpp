@@ -6,6 +6,7 @@
 
 #include "model/activity.hpp"
 #include "postgres/instance.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/process/waiting.hpp"
 
 namespace matriarch::postgres {
@@ -14,7 +15,7 @@ namespace matriarch::postgres {
 // full server gives it no other.
 class ActivityDesk {
  public:
-  explicit ActivityDesk(const Instance& instance) : site_(instance.site_) {}
+  explicit ActivityDesk(const Instance& instance) : local_(instance.local_) {}
 
   // With the texts of queries. However many ask, most of the session's time is left to the health checks: they get the
   // last answer again.
@@ -31,7 +32,7 @@ class ActivityDesk {
  private:
   asio::awaitable<model::Result<model::Activity>> look_anew();
 
-  std::shared_ptr<Site> site_;
+  std::shared_ptr<LocalServer> local_;
   Turn turn_;
   model::Result<model::Activity> last_;
   Deadline last_holds_until_{};

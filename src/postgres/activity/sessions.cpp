@@ -6,6 +6,7 @@
 #include <boost/algorithm/hex.hpp>
 
 #include "postgres/formats/text.hpp"
+#include "postgres/local_server.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -131,10 +132,10 @@ void note_wait(const Row& row, SeenSessions& seen) {
 
 // The sessions come first. If a blocker begins another transaction between the two looks, the advice then names the one
 // that is over, and ends nothing.
-asio::awaitable<QueryResult<SeenSessions>> read_sessions(Site& site, Sessions which) {
+asio::awaitable<QueryResult<SeenSessions>> read_sessions(LocalServer& local, Sessions which) {
   std::string sql = fmt::format(fmt::runtime(kSessionsQuery), fmt::arg("briefly", kBriefly),
                                 fmt::arg("all", which == Sessions::kAll));
-  const auto sessions = co_await site.session.query(std::move(sql), site.tool_deadline());
+  const auto sessions = co_await local.session.query(std::move(sql), local.tool_deadline());
   if (!sessions) co_return std::unexpected(sessions.error());
   SeenSessions seen;
   bool somebody_waits = false;
@@ -145,18 +146,18 @@ asio::awaitable<QueryResult<SeenSessions>> read_sessions(Site& site, Sessions wh
   }
   if (!somebody_waits) co_return seen;
   sql = fmt::format(fmt::runtime(kWaitsQuery), fmt::arg("briefly", kBriefly), fmt::arg("tag", kLockTag),
-                    fmt::arg("since", site.version() >= 140000 ? kWaitStart : kQueryStart));
-  const auto waits = co_await site.session.query(std::move(sql), site.tool_deadline());
+                    fmt::arg("since", local.version() >= 140000 ? kWaitStart : kQueryStart));
+  const auto waits = co_await local.session.query(std::move(sql), local.tool_deadline());
   if (!waits) co_return std::unexpected(waits.error());
   for (const Row& row : *waits) note_wait(row, seen);
   co_return seen;
 }
 
-asio::awaitable<QueryResult<model::ConnectionUse>> read_connection_limits(Site& site) {
+asio::awaitable<QueryResult<model::ConnectionUse>> read_connection_limits(LocalServer& local) {
   constexpr const char* kLimits =
       "SELECT current_setting('max_connections'), current_setting('superuser_reserved_connections')::int "
       "+ COALESCE(current_setting('reserved_connections', true)::int, 0)";
-  const auto rows = co_await site.session.query(kLimits, site.tool_deadline());
+  const auto rows = co_await local.session.query(kLimits, local.tool_deadline());
   if (!rows) co_return std::unexpected(rows.error());
   const auto number = [&](std::size_t at) { return to_number<std::int64_t>(rows->at(0).at(at).value_or("")); };
   co_return model::ConnectionUse{.limit = number(0).value_or(0), .reserved = number(1).value_or(0)};

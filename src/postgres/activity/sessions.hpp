@@ -2,6 +2,7 @@
 #pragma once
 
 #include "postgres/activity/lock_queues.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
@@ -12,9 +13,9 @@ enum class Sessions {
 };
 
 // Locks are looked at only if somebody waits for one. A caller that is cancelled costs the agent its session.
-asio::awaitable<QueryResult<SeenSessions>> read_sessions(Site& site, Sessions which);
+asio::awaitable<QueryResult<SeenSessions>> read_sessions(LocalServer& local, Sessions which);
 
 // Its `limit` and `reserved`.
-asio::awaitable<QueryResult<model::ConnectionUse>> read_connection_limits(Site& site);
+asio::awaitable<QueryResult<model::ConnectionUse>> read_connection_limits(LocalServer& local);
 
 }  // namespace matriarch::postgres

@@ -13,6 +13,7 @@
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "postgres/health/observe.hpp"
+#include "postgres/local_server.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::postgres {
@@ -37,30 +38,30 @@ struct Archiver {
 };
 
 // The most WAL, in bytes, that is kept for the archive: a standby must not fill its disk together with the primary.
-std::uint64_t most_kept_by(const Site& site, std::optional<std::uint64_t> configured_megabytes) {
+std::uint64_t most_kept_by(const LocalServer& local, std::optional<std::uint64_t> configured_megabytes) {
   constexpr std::uint64_t kMegabytes = 8192, kMegabytesWhenNearlyFull = 128;
   constexpr int kNearlyFull = 90;
   // At max_slot_wal_keep_size itself the server would invalidate the slot, and keep nothing.
   const std::uint64_t most = configured_megabytes ? *configured_megabytes * 3 / 4 : kMegabytes;
-  return (site.board.now().disk_used >= kNearlyFull ? std::min(most, kMegabytesWhenNearlyFull) : most) << 20;
+  return (local.board.now().disk_used >= kNearlyFull ? std::min(most, kMegabytesWhenNearlyFull) : most) << 20;
 }
 
-asio::awaitable<model::Result<Archiver>> look_at_archiver(Site& site, model::Timeline timeline) {
+asio::awaitable<model::Result<Archiver>> look_at_archiver(LocalServer& local, model::Timeline timeline) {
   std::string sql =
       "SELECT CASE WHEN COALESCE(pg_catalog.current_setting('archive_library', true), '') = '' THEN "
       "pg_catalog.current_setting('archive_command') END, last_failed_time > COALESCE(last_archived_time, "
       "'-infinity'), "
       "NULLIF(pg_catalog.pg_size_bytes(pg_catalog.current_setting('max_slot_wal_keep_size', true)), -1) / 1048576, "
       "pg_catalog.current_setting('max_replication_slots') FROM pg_catalog.pg_stat_get_archiver()";
-  const auto rows = co_await site.session.query(std::move(sql), deadline_in(Milliseconds(3'000)));
+  const auto rows = co_await local.session.query(std::move(sql), deadline_in(Milliseconds(3'000)));
   if (!rows || rows->empty()) co_return std::unexpected(rows ? "pg_stat_archiver is empty" : rows.error().what);
-  auto list = [path = site.data_directory(), timeline] { return list_wal_files(path, timeline); };
-  auto wal = co_await on_file_thread(site.files, std::move(list));
+  auto list = [path = local.data_directory(), timeline] { return list_wal_files(path, timeline); };
+  auto wal = co_await on_file_thread(local.files, std::move(list));
   if (!wal) co_return std::unexpected(wal.error());
   const auto& row = rows->front();
   Archiver archiver{.command = row[0].value_or(""),
                     .is_failing = row[1] == "t",
-                    .most_kept = most_kept_by(site, to_number<std::uint64_t>(row[2].value_or(""))),
+                    .most_kept = most_kept_by(local, to_number<std::uint64_t>(row[2].value_or(""))),
                     .most_slots = to_number<std::uint64_t>(row[3].value_or("")).value_or(0),
                     .wal = std::move(*wal)};
   co_return archiver;
@@ -70,71 +71,71 @@ asio::awaitable<model::Result<Archiver>> look_at_archiver(Site& site, model::Tim
 
 enum class Presence { kThere, kMissing, kCutOff, kUnknown };
 
-asio::awaitable<Presence> presence_of(Site& site, const Archiver& archiver, std::string file) {
-  if (restore_command_of(site).empty()) co_return Presence::kMissing;
-  const ArchiveAnswer answer = co_await ask_archive(site, file, kForOneQuestion);
+asio::awaitable<Presence> presence_of(LocalServer& local, const Archiver& archiver, std::string file) {
+  if (restore_command_of(local).empty()) co_return Presence::kMissing;
+  const ArchiveAnswer answer = co_await ask_archive(local, file, kForOneQuestion);
   if (answer.size == 0) co_return answer.has_failed ? Presence::kUnknown : Presence::kMissing;
   co_return is_wal_file(file) && answer.size != archiver.wal.segment_size ? Presence::kCutOff : Presence::kThere;
 }
 
 // Without a restore_command, a file that the archive has already cannot be told from a command that fails. So repeated
 // refusals are taken to mean that the file is there. Leftovers aside, files are sent only while the archiver works.
-bool counts_as_duplicate(const Site& site, const OwedFile& file) {
-  return restore_command_of(site).empty() && file.refusals >= kRefusals;
+bool counts_as_duplicate(const LocalServer& local, const OwedFile& file) {
+  return restore_command_of(local).empty() && file.refusals >= kRefusals;
 }
 
-asio::awaitable<bool> send_file(Site& site, ArchiveDebt& debt, const Archiver& archiver, OwedFile& file) {
-  const auto sent = co_await send_to_archive(site, archiver.command, file.name);
+asio::awaitable<bool> send_file(LocalServer& local, ArchiveDebt& debt, const Archiver& archiver, OwedFile& file) {
+  const auto sent = co_await send_to_archive(local, archiver.command, file.name);
   if (sent) {
-    site.info(fmt::format("archived {}, which an earlier primary had left", file.name));
+    local.info(fmt::format("archived {}, which an earlier primary had left", file.name));
     co_return true;
   }
   ++file.refusals;
   debt.failure = sent.error().what;
-  if (!counts_as_duplicate(site, file)) co_return false;
-  site.warn(debt.failure + "; taking it for archived already, which a restore_command would let us check");
+  if (!counts_as_duplicate(local, file)) co_return false;
+  local.warn(debt.failure + "; taking it for archived already, which a restore_command would let us check");
   co_return true;
 }
 
 // Sends or marks one file; true if it is owed no more. The archive is asked first whether it has the file, since
 // archive_command may overwrite a true history file with a stand-in.
-asio::awaitable<bool> settle_file(Site& site, ArchiveDebt& debt, const Archiver& archiver, OwedFile& file) {
+asio::awaitable<bool> settle_file(LocalServer& local, ArchiveDebt& debt, const Archiver& archiver, OwedFile& file) {
   const bool is_archivers_job =
       archiver.command.empty() || (serves_only_ready_files(archiver.command) && !file.is_leftover);
   Presence presence = Presence::kMissing;
   if (!is_archivers_job || file.is_leftover || !is_wal_file(file.name))
-    presence = co_await presence_of(site, archiver, file.name);
-  if (site.archive_debt.get() != &debt || !site.is_running()) co_return false;
+    presence = co_await presence_of(local, archiver, file.name);
+  if (local.archive_debt.get() != &debt || !local.is_running()) co_return false;
   if (presence != Presence::kThere) {
     if (!file.is_leftover && (!archiver.works() || archiver.wal.ready.contains(file.name))) co_return false;
     if (presence == Presence::kUnknown && !is_wal_file(file.name) && ++file.refusals <= kRefusals) co_return false;
     // Libraries and pgBackRest accept a file that they have, so these cannot block the archiver.
     if (is_archivers_job) {
-      co_await mark_file(site, file.name, ArchiveStatus::kReady);
+      co_await mark_file(local, file.name, ArchiveStatus::kReady);
       co_return debt.as_primary_of.known();
     }
-    const bool is_sent = co_await send_file(site, debt, archiver, file);
+    const bool is_sent = co_await send_file(local, debt, archiver, file);
     if (!is_sent && presence == Presence::kCutOff)
       debt.failure = fmt::format("the archive has only a part of {}: remove it there", file.name);
     if (!is_sent) co_return false;
   }
-  co_await mark_file(site, file.name, ArchiveStatus::kDone);
+  co_await mark_file(local, file.name, ArchiveStatus::kDone);
   co_return true;
 }
 
 // Waits until the archiver of a new primary has sent the history file of its timeline, which it does first. The
 // stand-ins are sent after it, and until they are there no restore finds that timeline.
-asio::awaitable<void> await_own_history(Site& site, Archiver& archiver) {
+asio::awaitable<void> await_own_history(LocalServer& local, Archiver& archiver) {
   const Deadline deadline = deadline_in(Milliseconds(10'000));
   const std::string name = history_file_name(archiver.wal.history.timeline);
-  const std::string marks = site.data_directory() + "/pg_wal/archive_status/";
+  const std::string marks = local.data_directory() + "/pg_wal/archive_status/";
   const auto changed = std::make_shared<Event>();
   auto notify = [changed] { changed->notify_all(); };
-  const Watching watch = co_await watch_file(site.files, marks, std::move(notify));
+  const Watching watch = co_await watch_file(local.files, marks, std::move(notify));
   for (bool is_in_time = true; is_in_time && archiver.wal.ready.contains(name);) {
     const std::uint64_t seen = changed->count();
     auto look = [path = marks + name + ".done"] { return system::exists(path); };
-    const bool is_sent = co_await on_file_thread(site.files, std::move(look));
+    const bool is_sent = co_await on_file_thread(local.files, std::move(look));
     if (is_sent)
       archiver.wal.ready.erase(name);
     else
@@ -143,22 +144,23 @@ asio::awaitable<void> await_own_history(Site& site, Archiver& archiver) {
 }
 
 // A file that is refused holds up no WAL behind it, but many in a row mean that the archive is away.
-asio::awaitable<void> send_backlog(std::shared_ptr<Site> site, std::shared_ptr<ArchiveDebt> debt, Archiver archiver) {
+asio::awaitable<void> send_backlog(std::shared_ptr<LocalServer> local, std::shared_ptr<ArchiveDebt> debt,
+                                   Archiver archiver) {
   constexpr std::size_t kMostLeft = 8;
   const std::vector<std::string> withheld = std::exchange(debt->backlog.withheld, {});
-  for (const std::string& name : withheld) co_await mark_file(*site, name, ArchiveStatus::kDone);
-  if (debt->as_primary_of.known() && !archiver.is_failing) co_await await_own_history(*site, archiver);
+  for (const std::string& name : withheld) co_await mark_file(*local, name, ArchiveStatus::kDone);
+  if (debt->as_primary_of.known() && !archiver.is_failing) co_await await_own_history(*local, archiver);
   auto& files = debt->backlog.files;
   const std::size_t before = files.size();
-  for (std::size_t at = 0; at < std::min(files.size(), kMostLeft) && site->archive_debt == debt;) {
-    const bool is_settled = co_await settle_file(*site, *debt, archiver, files[at]);
+  for (std::size_t at = 0; at < std::min(files.size(), kMostLeft) && local->archive_debt == debt;) {
+    const bool is_settled = co_await settle_file(*local, *debt, archiver, files[at]);
     if (is_settled)
       files.erase(files.begin() + static_cast<std::ptrdiff_t>(at));
     else
       ++at;
   }
   if (!debt->backlog.lost.empty()) {
-    const Presence presence = co_await presence_of(*site, archiver, debt->backlog.lost);
+    const Presence presence = co_await presence_of(*local, archiver, debt->backlog.lost);
     if (presence == Presence::kThere) debt->backlog.lost.clear();
   }
   debt->vain_passes = files.size() < before ? 0 : std::min(debt->vain_passes + 1, 6);
@@ -192,9 +194,9 @@ bool has_backup_after(const WalFiles& wal, const std::string& file) {
                      [](const std::string& name) { return name.ends_with(".backup"); });
 }
 
-void update_debt(Site& site, const model::PostgresNode& node, const model::Cluster& view, const WalFiles& wal) {
+void update_debt(LocalServer& local, const model::PostgresNode& node, const model::Cluster& view, const WalFiles& wal) {
   const model::Timeline role = node.is_primary ? node.timeline : model::Timeline{};
-  auto& debt = site.archive_debt;
+  auto& debt = local.archive_debt;
   const bool is_paid = debt && !node.is_primary && !debt->is_being_sent && debt->backlog.files.empty();
   if (!debt || debt->as_primary_of != role || is_paid) {
     debt = std::make_shared<ArchiveDebt>(ArchiveDebt{.as_primary_of = role, .since = std::chrono::steady_clock::now()});
@@ -202,7 +204,7 @@ void update_debt(Site& site, const model::PostgresNode& node, const model::Clust
     const bool shares_history = view.has_status_of_leader() && !node.may_have_own_wal;
     if (node.is_primary)
       debt->backlog = inherited_backlog(wal, archived_before_us(node, view));
-    else if (shares_history && site.observed.archive_mode == "on")
+    else if (shares_history && local.observed.archive_mode == "on")
       debt->backlog = leftover_backlog(wal, published_for_archive(view));
   }
   if (debt->is_being_sent) return;
@@ -214,11 +216,11 @@ void update_debt(Site& site, const model::PostgresNode& node, const model::Clust
   if (has_backup_after(wal, debt->backlog.lost)) debt->backlog.lost.clear();
 }
 
-void send_if_due(const std::shared_ptr<Site>& site, const Archiver& archiver) {
-  ArchiveDebt& debt = *site->archive_debt;
+void send_if_due(const std::shared_ptr<LocalServer>& local, const Archiver& archiver) {
+  ArchiveDebt& debt = *local->archive_debt;
   const bool owes = !debt.backlog.files.empty() || !debt.backlog.lost.empty() || !debt.backlog.withheld.empty();
   if (!owes || !has_passed(debt.next_pass) || std::exchange(debt.is_being_sent, true)) return;
-  asio::co_spawn(site->executor, send_backlog(site, site->archive_debt, archiver), asio::detached);
+  asio::co_spawn(local->executor, send_backlog(local, local->archive_debt, archiver), asio::detached);
 }
 
 // ---- telling -------------------------------------------------------------------------------------------------------
@@ -240,8 +242,8 @@ std::string trouble_with_debt(const ArchiveDebt& debt, const Archiver& archiver)
                      debt.failure.empty() ? "" : " (" + debt.failure + ")");
 }
 
-std::string trouble_with_restore_command(const Site& site) {
-  const auto& status = site.observed.status;
+std::string trouble_with_restore_command(const LocalServer& local) {
+  const auto& status = local.observed.status;
   if (!status || !status->in_recovery || trim(status->restore_command).empty() ||
       is_interruptible(RecoveryCommand::kRestore, status->restore_command))
     return {};
@@ -251,22 +253,22 @@ std::string trouble_with_restore_command(const Site& site) {
 
 // A server that was taken over runs with the configuration of Patroni, whose restore_command
 // cannot be interrupted. One reload gives it ours.
-asio::awaitable<void> fit_gate(std::shared_ptr<Site> site) {
-  const bool lacks_it = !trouble_with_restore_command(*site).empty() && !site->settings->dynamic.pause;
-  if (!lacks_it || std::exchange(site->archive_gate.was_fitted, true)) co_return;
-  auto done = co_await reload_configuration(site, false);
-  if (done) done = co_await query_status(site, site->tool_deadline());
-  if (!done) site->warn("restore_command: " + done.error().what);
+asio::awaitable<void> fit_gate(std::shared_ptr<LocalServer> local) {
+  const bool lacks_it = !trouble_with_restore_command(*local).empty() && !local->settings->dynamic.pause;
+  if (!lacks_it || std::exchange(local->archive_gate.was_fitted, true)) co_return;
+  auto done = co_await reload_configuration(local, false);
+  if (done) done = co_await query_status(local, local->tool_deadline());
+  if (!done) local->warn("restore_command: " + done.error().what);
 }
 
-void tell_of_archive(Site& site, model::ArchiveState state) {
-  if (state.trouble.empty()) state.trouble = trouble_with_restore_command(site);
-  if (state == site.board.now().archive) return;
-  if (!state.trouble.empty() && state.trouble != site.board.now().archive.trouble) {
-    site.warn(state.trouble);
-    site.journal.event("archive_trouble", {{"reason", state.trouble}});
+void tell_of_archive(LocalServer& local, model::ArchiveState state) {
+  if (state.trouble.empty()) state.trouble = trouble_with_restore_command(local);
+  if (state == local.board.now().archive) return;
+  if (!state.trouble.empty() && state.trouble != local.board.now().archive.trouble) {
+    local.warn(state.trouble);
+    local.journal.event("archive_trouble", {{"reason", state.trouble}});
   }
-  site.board.change([&](model::PostgresNode& node) { node.archive = std::move(state); });
+  local.board.change([&](model::PostgresNode& node) { node.archive = std::move(state); });
 }
 
 // ---- keeping -------------------------------------------------------------------------------------------------------
@@ -279,23 +281,24 @@ struct Keeping {
 // Whether this standby no longer keeps all WAL that the archive lacks. A new copy lacks what the archive had not taken
 // yet when it was made, which under load may be much. That gap closes by itself, so it counts only once the archive
 // stands still.
-bool has_let_go(const Site& site, const Archiver& archiver, Lsn archived) {
+bool has_let_go(const LocalServer& local, const Archiver& archiver, Lsn archived) {
   constexpr Milliseconds kStandstill{60'000};
-  const auto& node = site.board.now();
+  const auto& node = local.board.now();
   const std::uint64_t segment = archiver.wal.segment_size;
-  const bool stands_still = has_passed(site.archive_reached.second + kStandstill);
+  const bool stands_still = has_passed(local.archive_reached.second + kStandstill);
   return model::bytes_behind(archived, node.lsn) > archiver.most_kept + segment ||
          (stands_still && model::bytes_behind(archived, kept_for_archive(node)) > 8 * segment);
 }
 
-Keeping keeping(const Site& site, const Archiver& archiver, Lsn archived, std::size_t other_slots) {
-  const auto& node = site.board.now();
-  if (!archived.known() || !site.settings->dynamic.use_slots || (site.settings->tags.nofailover() && !node.is_primary))
+Keeping keeping(const LocalServer& local, const Archiver& archiver, Lsn archived, std::size_t other_slots) {
+  const auto& node = local.board.now();
+  if (!archived.known() || !local.settings->dynamic.use_slots ||
+      (local.settings->tags.nofailover() && !node.is_primary))
     return {};
   // One more stays free for pg_basebackup.
   if (other_slots + 2 > archiver.most_slots)
     return {.trouble = "has no replication slot left to keep WAL until it is archived; raise max_replication_slots"};
-  const auto& owed = site.archive_debt->backlog.files;
+  const auto& owed = local.archive_debt->backlog.files;
   // The leader's position says nothing about WAL that may have gone another way.
   Keeping kept{.from = node.is_primary || !node.may_have_own_wal ? archived : Lsn{}};
   for (const OwedFile& file : owed) kept.from = std::min(*kept.from, file.position);
@@ -303,7 +306,7 @@ Keeping keeping(const Site& site, const Archiver& archiver, Lsn archived, std::s
   const bool is_bounded = !node.is_primary || (archiver.works() && !owed.empty() && owed.front().refusals > kRefusals);
   if (is_bounded && model::bytes_behind(*kept.from, node.lsn) > archiver.most_kept)
     kept.from = Lsn{node.lsn.value - archiver.most_kept};
-  if (!node.is_primary && has_let_go(site, archiver, archived)) {
+  if (!node.is_primary && has_let_go(local, archiver, archived)) {
     kept.trouble = fmt::format(
         "the archive is further behind than the WAL that this standby keeps for it (up to {} MB): a failover would "
         "leave a "
@@ -315,45 +318,45 @@ Keeping keeping(const Site& site, const Archiver& archiver, Lsn archived, std::s
 
 }  // namespace
 
-asio::awaitable<std::optional<Lsn>> keep_up_archive(std::shared_ptr<Site> site,
+asio::awaitable<std::optional<Lsn>> keep_up_archive(std::shared_ptr<LocalServer> local,
                                                     std::shared_ptr<const model::Cluster> view,
                                                     std::size_t other_slots) {
   // In a standby cluster the command comes with the upstream, which the rules set.
-  if (!site->settings->dynamic.standby_cluster) co_await fit_gate(site);
-  if (site->observed.archive_mode == "off" || site->settings->dynamic.standby_cluster) {
-    site->archive_debt.reset();
-    tell_of_archive(*site, {.is_off = true});
+  if (!local->settings->dynamic.standby_cluster) co_await fit_gate(local);
+  if (local->observed.archive_mode == "off" || local->settings->dynamic.standby_cluster) {
+    local->archive_debt.reset();
+    tell_of_archive(*local, {.is_off = true});
     co_return std::nullopt;
   }
   // A promotion is known a moment before its timeline, without which nothing would seem to be owed.
   const auto lacks_timeline = [](const model::PostgresNode& one) { return one.is_primary && !one.timeline.known(); };
-  if (lacks_timeline(site->board.now())) (void)co_await query_status(site, site->tool_deadline());  // seen below
-  const auto node = site->board.node();  // from before the files are listed: all WAL up to its position has its mark
+  if (lacks_timeline(local->board.now())) (void)co_await query_status(local, local->tool_deadline());  // seen below
+  const auto node = local->board.node();  // from before the files are listed: all WAL up to its position has its mark
   const auto as_it_is = kept_for_archive(*node).known() ? std::optional(Lsn{}) : std::nullopt;
-  if (lacks_timeline(*node) || node->is_primary != view->is_led_by(site->settings->name) || view->is_unlocked())
+  if (lacks_timeline(*node) || node->is_primary != view->is_led_by(local->settings->name) || view->is_unlocked())
     co_return as_it_is;
-  const auto archiver = co_await look_at_archiver(*site, node->is_primary ? node->timeline : node->replica_timeline);
-  if (!site->is_running() || site->board.now().is_primary != node->is_primary) co_return as_it_is;
+  const auto archiver = co_await look_at_archiver(*local, node->is_primary ? node->timeline : node->replica_timeline);
+  if (!local->is_running() || local->board.now().is_primary != node->is_primary) co_return as_it_is;
   if (!archiver) {
     model::ArchiveState state = node->archive;
     state.trouble = "how far the archive is could not be found out: " + archiver.error();
-    if (!site->postmaster.end_expected) tell_of_archive(*site, std::move(state));
+    if (!local->postmaster.end_expected) tell_of_archive(*local, std::move(state));
     co_return as_it_is;
   }
-  update_debt(*site, *node, *view, archiver->wal);
-  if (site->archive_reached.first != published_for_archive(*view))
-    site->archive_reached = {published_for_archive(*view), std::chrono::steady_clock::now()};
-  const ArchiveDebt& debt = *site->archive_debt;
+  update_debt(*local, *node, *view, archiver->wal);
+  if (local->archive_reached.first != published_for_archive(*view))
+    local->archive_reached = {published_for_archive(*view), std::chrono::steady_clock::now()};
+  const ArchiveDebt& debt = *local->archive_debt;
   model::ArchiveState state{.trouble = trouble_with_debt(debt, *archiver)};
   if (node->is_primary) {
     state.complete_to = archived_up_to(archiver->wal, debt.backlog, node->lsn);
     state.has_the_rest = debt.knows_what_is_owed && debt.backlog.lost.empty() && kept_for_archive(*node).known();
   }
   const Keeping kept =
-      keeping(*site, *archiver, node->is_primary ? state.complete_to : published_for_archive(*view), other_slots);
+      keeping(*local, *archiver, node->is_primary ? state.complete_to : published_for_archive(*view), other_slots);
   if (state.trouble.empty()) state.trouble = kept.trouble;
-  tell_of_archive(*site, std::move(state));
-  send_if_due(site, *archiver);
+  tell_of_archive(*local, std::move(state));
+  send_if_due(local, *archiver);
   co_return kept.from;
 }
 

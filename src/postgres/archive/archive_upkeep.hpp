@@ -7,6 +7,7 @@
 
 #include <optional>
 
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
@@ -14,7 +15,7 @@ namespace matriarch::postgres {
 // Brings node().archive up to date, and sends what is owed in the background. Returns the position from which
 // model::kArchiveSlot is to keep WAL. 0: leave the slot where it is. Nothing: there is to be no such slot.
 // `other_slots`: how many slots this node needs beside that one.
-asio::awaitable<std::optional<model::Lsn>> keep_up_archive(std::shared_ptr<Site> site,
+asio::awaitable<std::optional<model::Lsn>> keep_up_archive(std::shared_ptr<LocalServer> local,
                                                            std::shared_ptr<const model::Cluster> view,
                                                            std::size_t other_slots);
 

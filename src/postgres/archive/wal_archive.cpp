@@ -18,6 +18,7 @@
 #include "postgres/formats/recovery_settings.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
+#include "postgres/local_server.hpp"
 #include "system/fd.hpp"
 
 namespace matriarch::postgres {
@@ -60,17 +61,18 @@ bool is_common(const std::string& file, std::uint64_t size, const Remote& leader
 }
 
 // As the server runs it: in the data directory, with a path from there.
-Command call_of(const Site& site, const std::string& command, const std::string& file, const std::string& here) {
+Command call_of(const LocalServer& local, const std::string& command, const std::string& file,
+                const std::string& here) {
   const std::map<char, std::string> values{{'p', "pg_wal/" + here}, {'f', file}, {'r', "000000010000000000000001"}};
   Command call{.argv = {"/bin/sh", "-c", fill_placeholders(command, values)},
-               .working_directory = site.directory.real_path};
+               .working_directory = local.directory.real_path};
   // Also for restore_command: an asynchronous call takes a lock that the server's archiver then cannot get.
   if (!serves_only_ready_files(command)) call.environment = {"PGBACKREST_ARCHIVE_ASYNC=n"};
   return call;
 }
 
-asio::awaitable<Outcome> run_in_shell(Site& site, Command request, std::string what) {
-  const auto outcome = co_await run_child(site.files, std::move(request), deadline_in(kArchiveLimit));
+asio::awaitable<Outcome> run_in_shell(LocalServer& local, Command request, std::string what) {
+  const auto outcome = co_await run_child(local.files, std::move(request), deadline_in(kArchiveLimit));
   if (outcome && outcome->success()) co_return Outcome();
   co_return failure(fmt::format("{} {}", what, outcome ? outcome->describe() : outcome.error()));
 }
@@ -83,24 +85,24 @@ bool tells_nothing(const std::string& command, const CommandResult& outcome) {
 }
 
 // Empty: the server does not archive.
-asio::awaitable<std::string> command_in_force(Site& site) {
-  const std::string mode = co_await configured(site, "archive_mode");
+asio::awaitable<std::string> command_in_force(LocalServer& local) {
+  const std::string mode = co_await configured(local, "archive_mode");
   if (mode != "on" && mode != "always") co_return std::string();
-  co_return co_await configured(site, "archive_command");
+  co_return co_await configured(local, "archive_command");
 }
 
-asio::awaitable<bool> archive_file(Site& site, std::string command, std::string file) {
-  const auto sent = co_await send_to_archive(site, std::move(command), file);
+asio::awaitable<bool> archive_file(LocalServer& local, std::string command, std::string file) {
+  const auto sent = co_await send_to_archive(local, std::move(command), file);
   if (sent)
-    co_await mark_file(site, file, ArchiveStatus::kDone);
+    co_await mark_file(local, file, ArchiveStatus::kDone);
   else
-    site.warn(sent.error().what);
+    local.warn(sent.error().what);
   co_return sent.has_value();
 }
 
-asio::awaitable<void> archive_ready(Site& site, std::string command, std::optional<Remote> leader,
+asio::awaitable<void> archive_ready(LocalServer& local, std::string command, std::optional<Remote> leader,
                                     std::optional<model::Lsn> below) {
-  auto list = [path = site.data_directory(), leader = std::move(leader), below] {
+  auto list = [path = local.data_directory(), leader = std::move(leader), below] {
     auto files = ready_files(path);
     if (leader) {
       std::erase_if(files, [&](const std::string& file) {
@@ -112,91 +114,91 @@ asio::awaitable<void> archive_ready(Site& site, std::string command, std::option
     }
     return files;
   };
-  const auto files = co_await on_file_thread(site.files, std::move(list));
-  for (const auto& file : files) co_await archive_file(site, command, file);
+  const auto files = co_await on_file_thread(local.files, std::move(list));
+  for (const auto& file : files) co_await archive_file(local, command, file);
 }
 
 }  // namespace
 
-asio::awaitable<std::string> configured(Site& site, std::string name) {
-  std::vector<std::string> arguments{"-D", site.data_directory(), "-C", name, "--config-file=" + site.paths().conf()},
+asio::awaitable<std::string> configured(LocalServer& local, std::string name) {
+  std::vector<std::string> arguments{"-D", local.data_directory(), "-C", name, "--config-file=" + local.paths().conf()},
       environment{"LC_ALL=C"};
   const auto outcome =
-      co_await run_tool(site, "postgres", std::move(arguments), std::move(environment), site.tool_deadline());
+      co_await run_tool(local, "postgres", std::move(arguments), std::move(environment), local.tool_deadline());
   co_return outcome && outcome->success() ? std::string(trim(outcome->output)) : std::string{};
 }
 
-asio::awaitable<void> archive_leftovers(Site& site, const Remote& leader, std::optional<model::Lsn> below) {
-  std::string command = co_await command_in_force(site);
-  if (!command.empty()) co_await archive_ready(site, std::move(command), leader, below);
+asio::awaitable<void> archive_leftovers(LocalServer& local, const Remote& leader, std::optional<model::Lsn> below) {
+  std::string command = co_await command_in_force(local);
+  if (!command.empty()) co_await archive_ready(local, std::move(command), leader, below);
 }
 
-asio::awaitable<void> archive_to_the_end(Site& site) {
+asio::awaitable<void> archive_to_the_end(LocalServer& local) {
   constexpr int kTries = 10;
-  const auto control = site.board.now().control;
+  const auto control = local.board.now().control;
   if (!control || control->cluster_state != "shut down") co_return;
-  const std::string last = control->checkpoint_redo_wal_file, command = co_await command_in_force(site);
+  const std::string last = control->checkpoint_redo_wal_file, command = co_await command_in_force(local);
   if (command.empty()) {
-    site.info("Not archiving latest checkpoint WAL file. Archiving is not configured.");
+    local.info("Not archiving latest checkpoint WAL file. Archiving is not configured.");
     co_return;
   }
-  co_await archive_ready(site, command, std::nullopt, std::nullopt);
+  co_await archive_ready(local, command, std::nullopt, std::nullopt);
   for (int attempt = 1; attempt <= kTries; ++attempt) {
-    const bool archived = co_await archive_file(site, command, last);
-    if (archived) co_return site.info(fmt::format("archived {}, which has the shutdown checkpoint", last));
+    const bool archived = co_await archive_file(local, command, last);
+    if (archived) co_return local.info(fmt::format("archived {}, which has the shutdown checkpoint", last));
     if (attempt < kTries) co_await sleep_for(model::Milliseconds(1000));
   }
-  site.log(ports::Level::kError, fmt::format("{} with the shutdown checkpoint could not be archived: a site that "
-                                             "follows by the archive alone must get it before it is "
-                                             "promoted, or this one cannot follow it",
-                                             last));
+  local.log(ports::Level::kError, fmt::format("{} with the shutdown checkpoint could not be archived: a site that "
+                                              "follows by the archive alone must get it before it is "
+                                              "promoted, or this one cannot follow it",
+                                              last));
 }
 
 bool serves_only_ready_files(const std::string& command) {
   return command.contains("--archive-async") || command.contains("--spool-path");
 }
 
-asio::awaitable<Outcome> send_to_archive(Site& site, std::string command, std::string file) {
-  Command call = call_of(site, command, file, file);
-  co_return co_await run_in_shell(site, std::move(call), "archive_command for " + file);
+asio::awaitable<Outcome> send_to_archive(LocalServer& local, std::string command, std::string file) {
+  Command call = call_of(local, command, file, file);
+  co_return co_await run_in_shell(local, std::move(call), "archive_command for " + file);
 }
 
-asio::awaitable<void> mark_file(Site& site, std::string file, ArchiveStatus status) {
-  auto mark = [path = site.data_directory(), file = std::move(file), status] {
+asio::awaitable<void> mark_file(LocalServer& local, std::string file, ArchiveStatus status) {
+  auto mark = [path = local.data_directory(), file = std::move(file), status] {
     return set_archive_status(path, file, status);
   };
-  const auto marked = co_await on_file_thread(site.files, std::move(mark));
-  if (!marked) site.warn(marked.error());
+  const auto marked = co_await on_file_thread(local.files, std::move(mark));
+  if (!marked) local.warn(marked.error());
 }
 
-std::string restore_command_of(const Site& site) {
-  auto wanted = wanted_recovery_settings(*site.settings, site.configuration.upstream, site.major_version());
-  const auto& status = site.observed.status;
+std::string restore_command_of(const LocalServer& local) {
+  auto wanted = wanted_recovery_settings(*local.settings, local.configuration.upstream, local.major_version());
+  const auto& status = local.observed.status;
   // It may also stand in a file that is not ours.
   const bool is_foreign = status && !is_interruptible(RecoveryCommand::kRestore, status->restore_command);
   return is_foreign && wanted["restore_command"].empty() ? status->restore_command : wanted["restore_command"];
 }
 
-asio::awaitable<ArchiveAnswer> ask_archive(Site& site, std::string file, model::Milliseconds limit) {
+asio::awaitable<ArchiveAnswer> ask_archive(LocalServer& local, std::string file, model::Milliseconds limit) {
   // PostgreSQL removes what is left under such a name after a crash.
-  const std::string here = fmt::format("xlogtemp.asked{}", ++site.archive_gate.questions);
-  Command call = call_of(site, restore_command_of(site), file, here);
-  const auto outcome = co_await run_child(site.files, std::move(call), deadline_in(limit));
-  auto measure = [path = site.data_directory() + "/pg_wal/" + here]() -> std::uint64_t {
+  const std::string here = fmt::format("xlogtemp.asked{}", ++local.archive_gate.questions);
+  Command call = call_of(local, restore_command_of(local), file, here);
+  const auto outcome = co_await run_child(local.files, std::move(call), deadline_in(limit));
+  auto measure = [path = local.data_directory() + "/pg_wal/" + here]() -> std::uint64_t {
     std::error_code missing;
     const std::uintmax_t size = fs::file_size(path, missing);
     ::unlink(path.c_str());
     return missing ? 0 : size;
   };
-  const std::uint64_t size = co_await on_file_thread(site.files, std::move(measure));
+  const std::uint64_t size = co_await on_file_thread(local.files, std::move(measure));
   co_return ArchiveAnswer{.size = outcome && outcome->success() ? size : 0,
-                          .has_failed = !outcome || tells_nothing(restore_command_of(site), *outcome)};
+                          .has_failed = !outcome || tells_nothing(restore_command_of(local), *outcome)};
 }
 
-asio::awaitable<bool> fetch_wal(Site& site, const std::string& restore_command, const std::string& file) {
-  Command call = call_of(site, restore_command, file, file);
-  const auto fetched = co_await run_in_shell(site, std::move(call), "restore_command for " + file);
-  if (!fetched) site.warn(fetched.error().what);
+asio::awaitable<bool> fetch_wal(LocalServer& local, const std::string& restore_command, const std::string& file) {
+  Command call = call_of(local, restore_command, file, file);
+  const auto fetched = co_await run_in_shell(local, std::move(call), "restore_command for " + file);
+  if (!fetched) local.warn(fetched.error().what);
   co_return fetched.has_value();
 }
 

@@ -5,35 +5,37 @@
 
 #include "postgres/cache/survey.hpp"
 #include "postgres/cache/warming.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
 class CacheKeeper::Work {
  public:
-  Work(std::shared_ptr<Site> site, FetchWorkingSet fetch) : site_(std::move(site)), fetch_(std::move(fetch)) {}
+  Work(std::shared_ptr<LocalServer> local, FetchWorkingSet fetch)
+      : local_(std::move(local)), fetch_(std::move(fetch)) {}
 
   // Each part ends by itself when the server has changed its role or ended.
   static asio::awaitable<void> run(std::shared_ptr<Work> self) {
-    Site& site = *self->site_;
+    LocalServer& local = *self->local_;
     while (!self->stop_.stop_requested()) {
       const std::uint64_t seen = self->stirred_.count();
-      if (!Survey::is_wanted(site) && !Warming::is_wanted(site)) {
+      if (!Survey::is_wanted(local) && !Warming::is_wanted(local)) {
         co_await self->stirred_.wait_beyond(seen, kNever);
         continue;
       }
       if (!self->thread_) self->thread_.emplace(1);
-      const CacheWorkplace place{site, *self->thread_, self->stirred_, self->stop_.get_token()};
-      if (Survey::is_wanted(site)) co_await self->survey_.emplace(place).run();
+      const CacheWorkplace place{local, *self->thread_, self->stirred_, self->stop_.get_token()};
+      if (Survey::is_wanted(local)) co_await self->survey_.emplace(place).run();
       self->survey_.reset();
-      if (Warming::is_wanted(site)) co_await self->warming_.emplace(place, self->fetch_).run();
+      if (Warming::is_wanted(local)) co_await self->warming_.emplace(place, self->fetch_).run();
       self->warming_.reset();
     }
   }
 
   void follow_board() {
-    const model::Member* primary = site_->cluster ? site_->cluster->leader_member() : nullptr;
-    auto now = std::tuple(Survey::is_wanted(*site_), Warming::is_wanted(*site_),
+    const model::Member* primary = local_->cluster ? local_->cluster->leader_member() : nullptr;
+    auto now = std::tuple(Survey::is_wanted(*local_), Warming::is_wanted(*local_),
                           primary != nullptr ? primary->notes.working_set : "");
     if (std::exchange(situation_, now) != now) stirred_.notify_all();
   }
@@ -42,10 +44,10 @@ class CacheKeeper::Work {
 
   Progress hurry() {
     if (survey_) return {.is_done = survey_->hurry()};
-    if (!warming_) return {.is_done = !Warming::is_wanted(*site_)};
+    if (!warming_) return {.is_done = !Warming::is_wanted(*local_)};
     const bool is_done = warming_->hurry();
     if (!is_done && !warming_->has_scanned_in_hurry()) return {.is_done = false};
-    return {.is_done = is_done, .warmth = site_->board.now().warmth.value_or(model::CacheWarmth())};
+    return {.is_done = is_done, .warmth = local_->board.now().warmth.value_or(model::CacheWarmth())};
   }
 
   void close() {
@@ -55,7 +57,7 @@ class CacheKeeper::Work {
   }
 
  private:
-  std::shared_ptr<Site> site_;
+  std::shared_ptr<LocalServer> local_;
   FetchWorkingSet fetch_;
   std::optional<FileThreads> thread_;  // its own, because it keeps a slow disk busy
   std::stop_source stop_;
@@ -66,8 +68,8 @@ class CacheKeeper::Work {
 };
 
 CacheKeeper::CacheKeeper(const Instance& instance, FetchWorkingSet fetch)
-    : work_(std::make_shared<Work>(instance.site_, std::move(fetch))) {
-  asio::co_spawn(instance.site_->executor, Work::run(work_), asio::detached);
+    : work_(std::make_shared<Work>(instance.local_, std::move(fetch))) {
+  asio::co_spawn(instance.local_->executor, Work::run(work_), asio::detached);
 }
 
 CacheKeeper::~CacheKeeper() {

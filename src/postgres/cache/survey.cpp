@@ -3,11 +3,12 @@
 #include <fmt/format.h>
 
 #include "postgres/cache/cached_blocks.hpp"
+#include "postgres/local_server.hpp"
 
 namespace matriarch::postgres {
 
-bool Survey::is_wanted(const Site& site) {
-  return keeps_cache_warm(site) && site.board.now().is_primary && site.cluster && site.cluster->members.size() > 1;
+bool Survey::is_wanted(const LocalServer& local) {
+  return keeps_cache_warm(local) && local.board.now().is_primary && local.cluster && local.cluster->members.size() > 1;
 }
 
 bool Survey::hurry() {
@@ -17,11 +18,11 @@ bool Survey::hurry() {
 
 // In a session of its own, because the health checks must not wait for it. Empty without a module that has the list.
 asio::awaitable<std::string> Survey::list_shared_buffers() const {
-  if (!place_.site.board.now().protects_commits) co_return "";
+  if (!place_.local.board.now().protects_commits) co_return "";
   Session session;
-  session.point_to(place_.site.session.target());
+  session.point_to(place_.local.session.target());
   std::string sql = "SELECT pg_catalog.set_config('statement_timeout', '0', false)";
-  auto rows = co_await session.query(std::move(sql), place_.site.tool_deadline());
+  auto rows = co_await session.query(std::move(sql), place_.local.tool_deadline());
   sql = "SELECT pg_catalog.current_setting('matriarch.buffer_list', true)";
   if (rows) rows = co_await session.query(std::move(sql), deadline_in(model::Milliseconds(60'000)));
   if (!rows) throw model::Failure{"could not list shared_buffers: " + rows.error().what};
@@ -30,12 +31,12 @@ asio::awaitable<std::string> Survey::list_shared_buffers() const {
 
 asio::awaitable<void> Survey::renew_if_active() {
   constexpr std::uint64_t kNoticeableBlocks = 256;
-  Site& site = place_.site;
-  const std::uint64_t read = co_await blocks_read_by_sessions(site);
-  const std::uint64_t activity = read + site.board.now().lsn.value / kBlockBytes;
+  LocalServer& local = place_.local;
+  const std::uint64_t read = co_await blocks_read_by_sessions(local);
+  const std::uint64_t activity = read + local.board.now().lsn.value / kBlockBytes;
   if (activity_ && activity >= *activity_ && activity < *activity_ + kNoticeableBlocks) co_return;
   std::string buffers = co_await list_shared_buffers();
-  auto survey = [buffers = std::move(buffers), directory = site.data_directory(), stop = place_.stop] {
+  auto survey = [buffers = std::move(buffers), directory = local.data_directory(), stop = place_.stop] {
     WorkingSet set = model::must(parse_working_set(buffers));
     set.page_cache = cached_blocks_below(directory, stop);
     for (auto& [path, blocks] : set.page_cache) {
@@ -47,8 +48,8 @@ asio::awaitable<void> Survey::renew_if_active() {
   auto found = co_await on_file_thread(place_.thread, std::move(survey));
   text_ = std::move(found.second);
   activity_ = activity;
-  site.board.change([&](model::PostgresNode& node) { node.working_set_stamp = found.first; });
-  site.board.tell("working set changed");
+  local.board.change([&](model::PostgresNode& node) { node.working_set_stamp = found.first; });
+  local.board.tell("working set changed");
 }
 
 asio::awaitable<void> Survey::run() {
@@ -56,7 +57,7 @@ asio::awaitable<void> Survey::run() {
   std::string last_error;
   // A new primary has other things to do first, and its shared_buffers tell little yet.
   Deadline due = deadline_in(kShortestPause);
-  while (is_wanted(place_.site) && !place_.stop.stop_requested()) {
+  while (is_wanted(place_.local) && !place_.stop.stop_requested()) {
     if (!has_passed(due) && hurry_.is_done()) {
       co_await place_.stirred.wait_beyond(place_.stirred.count(), due);
       continue;
@@ -68,12 +69,12 @@ asio::awaitable<void> Survey::run() {
       last_error.clear();
     } catch (const model::Failure& failure) {
       if (std::exchange(last_error, failure.what()) != last_error)
-        place_.site.warn("the standbys do not learn of this primary's working set: " + last_error);
+        place_.local.warn("the standbys do not learn of this primary's working set: " + last_error);
     }
     hurry_.end_pass(hurry);
     due = next_scan_after(began, kShortestPause);
   }
-  place_.site.board.change([](model::PostgresNode& node) { node.working_set_stamp.clear(); });
+  place_.local.board.change([](model::PostgresNode& node) { node.working_set_stamp.clear(); });
 }
 
 }  // namespace matriarch::postgres

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "postgres/cache/workplace.hpp"
+#include "postgres/local_server.hpp"
 
 namespace matriarch::postgres {
 
@@ -9,7 +10,7 @@ class Survey {
  public:
   explicit Survey(CacheWorkplace place) : place_(std::move(place)) {}
 
-  static bool is_wanted(const Site& site);
+  static bool is_wanted(const LocalServer& local);
   // For as long as it is wanted. It keeps PostgresNode::working_set_stamp.
   asio::awaitable<void> run();
   const std::string& text() const { return text_; }

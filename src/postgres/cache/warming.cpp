@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "postgres/cache/cached_blocks.hpp"
+#include "postgres/local_server.hpp"
 #include "system/capacity.hpp"
 
 namespace matriarch::postgres {
@@ -12,24 +13,24 @@ using namespace std::chrono_literals;
 namespace {
 
 // PostgreSQL counts the blocks that a transaction has read only when it ends. Throws Failure.
-asio::awaitable<bool> has_long_transaction(Site& site) {
+asio::awaitable<bool> has_long_transaction(LocalServer& local) {
   std::string sql =
       "SELECT FROM pg_catalog.pg_stat_activity WHERE backend_type = 'client backend' AND "
       "xact_start < pg_catalog.now() - interval '3 s' LIMIT 1";
-  const auto rows = co_await site.session.query_prepared(std::move(sql), site.tool_deadline());
+  const auto rows = co_await local.session.query_prepared(std::move(sql), local.tool_deadline());
   if (!rows) throw model::Failure{"could not ask PostgreSQL: " + rows.error().what};
   co_return !rows->empty();
 }
 
 }  // namespace
 
-bool Warming::is_wanted(const Site& site) {
-  return keeps_cache_warm(site) && !site.board.now().is_primary && !site.settings->tags.nofailover() &&
-         site.board.now().role == model::PostgresRole::kReplica && !site.settings->dynamic.standby_cluster;
+bool Warming::is_wanted(const LocalServer& local) {
+  return keeps_cache_warm(local) && !local.board.now().is_primary && !local.settings->tags.nofailover() &&
+         local.board.now().role == model::PostgresRole::kReplica && !local.settings->dynamic.standby_cluster;
 }
 
 const model::Member* Warming::offering_primary() const {
-  const model::Member* primary = place_.site.cluster ? place_.site.cluster->leader_member() : nullptr;
+  const model::Member* primary = place_.local.cluster ? place_.local.cluster->leader_member() : nullptr;
   if (primary == nullptr || !primary->runs_matriarch()) return nullptr;
   return !primary->notes.working_set.empty() || !hurry_.is_done() ? primary : nullptr;
 }
@@ -40,7 +41,7 @@ bool Warming::hurry() {
 }
 
 void Warming::show(const model::CacheWarmth& warmth) const {
-  place_.site.board.change([&](model::PostgresNode& node) { node.warmth = warmth; });
+  place_.local.board.change([&](model::PostgresNode& node) { node.warmth = warmth; });
 }
 
 // In a hurry the primary has just renewed its list, and the store may not show the new stamp yet.
@@ -63,8 +64,8 @@ asio::awaitable<void> Warming::notice_readers() {
   constexpr std::uint64_t kLeastBlocks = 256, kLeastBlocksPerSecond = 20;
   const Deadline now = std::chrono::steady_clock::now();
   if (read_by_sessions_ && now < read_by_sessions_->first + 1s) co_return;
-  const std::uint64_t count = co_await blocks_read_by_sessions(place_.site);
-  if (co_await has_long_transaction(place_.site)) has_readers_until_ = deadline_in(1h);
+  const std::uint64_t count = co_await blocks_read_by_sessions(place_.local);
+  if (co_await has_long_transaction(place_.local)) has_readers_until_ = deadline_in(1h);
   const auto before = std::exchange(read_by_sessions_, std::pair(now, count));
   if (!before) co_return;
   const auto seconds = static_cast<std::uint64_t>((now - before->first) / 1s);
@@ -75,7 +76,7 @@ asio::awaitable<void> Warming::notice_readers() {
 
 asio::awaitable<Warming::Missing> Warming::find_missing() const {
   constexpr std::uint64_t kLongestRead = 128;  // 1 MB
-  auto find = [set = working_set_, directory = place_.site.data_directory() + "/", spares_readers = spares_readers(),
+  auto find = [set = working_set_, directory = place_.local.data_directory() + "/", spares_readers = spares_readers(),
                stop = place_.stop] {
     const auto room = model::must(system::measure_cache_room());
     // The rest is for WAL, and for what replay touches.
@@ -106,12 +107,12 @@ asio::awaitable<Warming::Missing> Warming::find_missing() const {
 
 // The disk is left to others for half of the time, and for nine tenths while replay or queries need it.
 asio::awaitable<void> Warming::rest(std::chrono::nanoseconds took, std::uint64_t bytes) {
-  const Site& site = place_.site;
+  const LocalServer& local = place_.local;
   const bool replay_lags =
-      site.board.now().replay_takes >= 1s && site.board.now().replay_hold == model::ReplayHold::kNothing;
+      local.board.now().replay_takes >= 1s && local.board.now().replay_hold == model::ReplayHold::kNothing;
   std::chrono::nanoseconds pause = replay_lags ? took : 0ns;
   if (!is_hurried()) {
-    const auto rate = static_cast<std::uint64_t>(site.settings->dynamic.warm_cache_rate);
+    const auto rate = static_cast<std::uint64_t>(local.settings->dynamic.warm_cache_rate);
     const std::chrono::nanoseconds at_rate(rate > 0 ? bytes * 1'000'000'000 / rate : 0);
     pause = std::max(took * (replay_lags || !has_passed(yields_until_) ? 9 : 1), at_rate - took);
   }
@@ -185,16 +186,16 @@ asio::awaitable<void> Warming::run() {
       co_await pass();
       failures_ = 0;
     } catch (const model::Failure& failure) {
-      model::CacheWarmth warmth = place_.site.board.now().warmth.value_or(model::CacheWarmth());
+      model::CacheWarmth warmth = place_.local.board.now().warmth.value_or(model::CacheWarmth());
       warmth.error = failure.what();
-      if (++failures_ == kFailuresThatCount) place_.site.warn("cannot keep the cache warm: " + warmth.error);
+      if (++failures_ == kFailuresThatCount) place_.local.warn("cannot keep the cache warm: " + warmth.error);
       if (failures_ >= kFailuresThatCount || is_awaited) show(warmth);
     }
     hurry_.end_pass(hurry);
     co_await place_.stirred.wait_beyond(seen,
                                         failures_ > 0 ? deadline_in(10s) : std::max(next_scan_, deadline_in(60s)));
   }
-  place_.site.board.change([](model::PostgresNode& node) { node.warmth.reset(); });
+  place_.local.board.change([](model::PostgresNode& node) { node.warmth.reset(); });
 }
 
 }  // namespace matriarch::postgres

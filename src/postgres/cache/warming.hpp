@@ -4,6 +4,7 @@
 #include "postgres/cache/fetch.hpp"
 #include "postgres/cache/workplace.hpp"
 #include "postgres/formats/working_set.hpp"
+#include "postgres/local_server.hpp"
 
 namespace matriarch::postgres {
 
@@ -11,7 +12,7 @@ class Warming {
  public:
   Warming(CacheWorkplace place, FetchWorkingSet fetch) : place_(std::move(place)), fetch_(std::move(fetch)) {}
 
-  static bool is_wanted(const Site& site);
+  static bool is_wanted(const LocalServer& local);
   // For as long as it is wanted. It keeps PostgresNode::warmth.
   asio::awaitable<void> run();
   // True once a whole pass has ended in this hurry.
@@ -27,7 +28,7 @@ class Warming {
     bool spares_readers = false;
   };
 
-  bool may_continue() const { return is_wanted(place_.site) && !place_.stop.stop_requested(); }
+  bool may_continue() const { return is_wanted(place_.local) && !place_.stop.stop_requested(); }
   bool is_hurried() const { return hurry_.is_on(); }
   bool spares_readers() const { return !has_passed(has_readers_until_) && !is_hurried(); }
   const model::Member* offering_primary() const;

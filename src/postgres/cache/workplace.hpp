@@ -6,12 +6,13 @@
 
 #include "model/failure.hpp"
 #include "postgres/formats/text.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
 struct CacheWorkplace {
-  Site& site;
+  LocalServer& local;
   FileThreads& thread;
   Event& stirred;  // the role has changed, or the primary's working set, or somebody is in a hurry
   std::stop_token stop;
@@ -45,17 +46,17 @@ inline Deadline next_scan_after(Deadline began, model::Milliseconds shortest_pau
   return deadline_in(std::clamp<model::Milliseconds>(100 * took, shortest_pause, std::chrono::minutes(15)));
 }
 
-inline bool keeps_cache_warm(const Site& site) {
-  const auto& node = site.board.now();
-  return site.settings->dynamic.warm_cache && node.is_running && node.state == model::PostgresState::kRunning;
+inline bool keeps_cache_warm(const LocalServer& local) {
+  const auto& node = local.board.now();
+  return local.settings->dynamic.warm_cache && node.is_running && node.state == model::PostgresState::kRunning;
 }
 
 // The blocks that sessions have read into shared_buffers. What replay reads is not counted. Throws Failure.
-inline asio::awaitable<std::uint64_t> blocks_read_by_sessions(Site& site) {
+inline asio::awaitable<std::uint64_t> blocks_read_by_sessions(LocalServer& local) {
   std::string sql =
       "SELECT pg_catalog.sum(pg_catalog.pg_stat_get_db_blocks_fetched(oid) - "
       "pg_catalog.pg_stat_get_db_blocks_hit(oid)) FROM pg_catalog.pg_database";
-  const auto rows = co_await site.session.query_prepared(std::move(sql), site.tool_deadline());
+  const auto rows = co_await local.session.query_prepared(std::move(sql), local.tool_deadline());
   if (!rows) throw model::Failure{"could not ask PostgreSQL: " + rows.error().what};
   co_return to_number<std::uint64_t>(rows->at(0).at(0).value_or("")).value_or(0);
 }

@@ -9,6 +9,7 @@
 #include "postgres/files/data_directory.hpp"
 #include "postgres/files/temporary_file.hpp"
 #include "postgres/formats/text.hpp"
+#include "postgres/local_server.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::postgres {
@@ -66,7 +67,7 @@ class TrialDirectory {
 
 // With MATRIARCH_TRIAL_LOAD set, our library ends the process as soon as it is loaded. Should the file be some other
 // library, the next entry of the list cannot be loaded, and ends the process with an error.
-asio::awaitable<Outcome> load_on_trial(Site& site, std::string directory, std::string library) {
+asio::awaitable<Outcome> load_on_trial(LocalServer& local, std::string directory, std::string library) {
   std::vector<std::string> arguments{"-D",
                                      std::move(directory),
                                      "--config-file=/dev/null",
@@ -76,23 +77,23 @@ asio::awaitable<Outcome> load_on_trial(Site& site, std::string directory, std::s
                                      "--shared_preload_libraries=" + as_list_item(library) + ",/dev/null/end"};
   std::vector<std::string> environment{"MATRIARCH_TRIAL_LOAD=", "LC_ALL=C"};
   const auto ran =
-      co_await run_tool(site, "postgres", std::move(arguments), std::move(environment), site.tool_deadline());
+      co_await run_tool(local, "postgres", std::move(arguments), std::move(environment), local.tool_deadline());
   if (!ran) co_return failure(ran.error());
   if (!ran->success()) co_return failure(fmt::format("{} does not load: postgres {}", library, ran->describe()));
   co_return Outcome();
 }
 
-asio::awaitable<ports::PostgresResult<std::string>> find_fitting_library(Site& site) {
-  const int major = site.major_version() / 10000;
-  auto prepare = [data = site.data_directory(), major] {
+asio::awaitable<ports::PostgresResult<std::string>> find_fitting_library(LocalServer& local) {
+  const int major = local.major_version() / 10000;
+  auto prepare = [data = local.data_directory(), major] {
     return std::pair(TrialDirectory::create(data), places_of_library(major));
   };
-  const auto prepared = co_await on_file_thread(site.files, std::move(prepare));
+  const auto prepared = co_await on_file_thread(local.files, std::move(prepare));
   const auto& [trial, places] = prepared;
   if (!trial) co_return failure(trial.error());
   std::string why = fmt::format("no {}-{}.so is installed", kLibraryName, major);
   for (const std::string& library : places) {
-    const Outcome loaded = co_await load_on_trial(site, (*trial)->path(), library);
+    const Outcome loaded = co_await load_on_trial(local, (*trial)->path(), library);
     if (loaded) co_return library;
     if (library != kLibraryName) why = loaded.error().what;
   }
@@ -100,11 +101,11 @@ asio::awaitable<ports::PostgresResult<std::string>> find_fitting_library(Site& s
 }
 
 // The site's own shared_preload_libraries. Only the server knows what all its files say.
-asio::awaitable<ports::PostgresResult<std::string>> libraries_of_site(Site& site) {
-  std::vector<std::string> arguments{"-D", site.data_directory(), "-C", "shared_preload_libraries",
-                                     "--config-file=" + site.paths().conf()};
+asio::awaitable<ports::PostgresResult<std::string>> libraries_of_site(LocalServer& local) {
+  std::vector<std::string> arguments{"-D", local.data_directory(), "-C", "shared_preload_libraries",
+                                     "--config-file=" + local.paths().conf()};
   std::vector<std::string> environment;
-  auto told = co_await run_tool(site, "postgres", std::move(arguments), std::move(environment), site.tool_deadline());
+  auto told = co_await run_tool(local, "postgres", std::move(arguments), std::move(environment), local.tool_deadline());
   if (!told) co_return failure(told.error());
   if (!told->success()) co_return failure("shared_preload_libraries is not known: postgres " + told->describe());
   if (told->output.ends_with('\n')) told->output.pop_back();
@@ -113,19 +114,19 @@ asio::awaitable<ports::PostgresResult<std::string>> libraries_of_site(Site& site
 
 }  // namespace
 
-void note_library_trouble(Site& site, std::string why) {
-  site.warn("PostgreSQL starts without the library for matriarch.protect_commits: " + why);
-  site.board.change([&](model::PostgresNode& node) { node.library_trouble = std::move(why); });
+void note_library_trouble(LocalServer& local, std::string why) {
+  local.warn("PostgreSQL starts without the library for matriarch.protect_commits: " + why);
+  local.board.change([&](model::PostgresNode& node) { node.library_trouble = std::move(why); });
 }
 
-asio::awaitable<std::optional<Preload>> prepare_commit_library(Site& site) {
-  site.board.change([](model::PostgresNode& node) { node.library_trouble.clear(); });
-  if (!site.settings->dynamic.protect_commits) co_return std::nullopt;
-  const auto library = co_await find_fitting_library(site);
+asio::awaitable<std::optional<Preload>> prepare_commit_library(LocalServer& local) {
+  local.board.change([](model::PostgresNode& node) { node.library_trouble.clear(); });
+  if (!local.settings->dynamic.protect_commits) co_return std::nullopt;
+  const auto library = co_await find_fitting_library(local);
   auto others = library;
-  if (library) others = co_await libraries_of_site(site);
+  if (library) others = co_await libraries_of_site(local);
   if (!others) {
-    note_library_trouble(site, others.error().what);
+    note_library_trouble(local, others.error().what);
     co_return std::nullopt;
   }
   // Ours comes last, because some libraries insist on being the first.
@@ -134,16 +135,16 @@ asio::awaitable<std::optional<Preload>> prepare_commit_library(Site& site) {
                     .variable = "MATRIARCH_SITE_LIBRARIES=" + *others};
 }
 
-asio::awaitable<void> take_library_out_of_options(std::shared_ptr<Site> site) {
-  auto rewrite = [data = site->data_directory()]() -> system::SystemResult<void> {
+asio::awaitable<void> take_library_out_of_options(std::shared_ptr<LocalServer> local) {
+  auto rewrite = [data = local->data_directory()]() -> system::SystemResult<void> {
     const std::string path = data + "/postmaster.opts";
     const std::string written = system::read_file(path, 1 << 20).value_or(""), wanted = without_commit_library(written);
     if (wanted == written) return {};
     return system::write_atomically(path, wanted, file_mode_in(data));
   };
-  const auto rewritten = co_await on_file_thread(site->files, std::move(rewrite));
-  if (!rewritten && !site->closed)
-    site->warn("postmaster.opts still names our library: " + rewritten.error().message());
+  const auto rewritten = co_await on_file_thread(local->files, std::move(rewrite));
+  if (!rewritten && !local->closed)
+    local->warn("postmaster.opts still names our library: " + rewritten.error().message());
 }
 
 }  // namespace matriarch::postgres

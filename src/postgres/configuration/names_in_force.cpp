@@ -4,6 +4,7 @@
 #include <signal.h>
 
 #include "postgres/formats/text.hpp"
+#include "postgres/local_server.hpp"
 #include "system/proc.hpp"
 #include "system/process.hpp"
 
@@ -34,9 +35,9 @@ struct Checkpointer {
   int pid = 0;  // 0: none is seen
   std::string waits_for;
 };
-asio::awaitable<Checkpointer> find_checkpointer(Site& site, Deadline deadline) {
+asio::awaitable<Checkpointer> find_checkpointer(LocalServer& local, Deadline deadline) {
   std::string sql = "SELECT pid, wait_event FROM pg_catalog.pg_stat_activity WHERE backend_type = 'checkpointer'";
-  const auto rows = co_await site.session.query(std::move(sql), deadline);
+  const auto rows = co_await local.session.query(std::move(sql), deadline);
   if (!rows || rows->empty()) co_return Checkpointer();
   co_return Checkpointer{.pid = to_number<int>(rows->front()[0].value_or("")).value_or(0),
                          .waits_for = rows->front()[1].value_or("")};
@@ -45,26 +46,26 @@ asio::awaitable<Checkpointer> find_checkpointer(Site& site, Deadline deadline) {
 // It reads its configuration before each of the two long sleeps it has: between two checkpoints, and between two writes
 // of one that is spread over time (checkpointer.c). Other sleeps prove nothing. Up to version 13 the second one has no
 // name, but is the only nameless one that lasts longer than 10 ms while signals are taken.
-asio::awaitable<bool> checkpointer_has_read(Site& site, NamesToRead& unread, Deadline deadline) {
+asio::awaitable<bool> checkpointer_has_read(LocalServer& local, NamesToRead& unread, Deadline deadline) {
   constexpr model::Milliseconds kLongerThanOthers(20);
   const int pid = unread.checkpointer;
   const bool has_run = has_run_since(pid);
   const std::uint64_t sleeps = system::times_asleep(pid);
   const Checkpointer now =
-      co_await find_checkpointer(site, deadline);  // after the look at the process: of this sleep, or a later one
+      co_await find_checkpointer(local, deadline);  // after the look at the process: of this sleep, or a later one
   const bool is_replaced = now.pid != 0 && now.pid != pid;  // by a crash: the next look begins anew
   if (is_replaced) unread.checkpointer = 0;
   if (!has_run || now.pid != pid) co_return false;
   if (now.waits_for == "CheckpointerMain" || now.waits_for == "CheckpointWriteDelay") co_return true;
-  if (!now.waits_for.empty() || site.version() >= 140000) co_return false;
+  if (!now.waits_for.empty() || local.version() >= 140000) co_return false;
   co_await sleep_for(kLongerThanOthers);
   co_return has_run_since(pid) && system::times_asleep(pid) == sleeps;
 }
 
 // Signals the WAL senders. The checkpointer follows later, since finding it takes a query.
-std::shared_ptr<NamesToRead> have_senders_read(const Site& site) {
+std::shared_ptr<NamesToRead> have_senders_read(const LocalServer& local) {
   auto unread = std::make_shared<NamesToRead>();
-  for (const auto& sender : site.board.now().wal_senders) {
+  for (const auto& sender : local.board.now().wal_senders) {
     unread->by_senders.insert(sender.pid);
     have_it_reload(sender.pid);
   }
@@ -73,60 +74,60 @@ std::shared_ptr<NamesToRead> have_senders_read(const Site& site) {
 
 // Until it has read the new names PostgreSQL takes it for the synchronous one, whoever else confirms. Its standby
 // connects anew.
-void end_stopped_senders(Site& site, const NamesToRead& unread) {
+void end_stopped_senders(LocalServer& local, const NamesToRead& unread) {
   constexpr std::chrono::seconds kPatience{5};
-  if (site.board.now().commits_hang_since == model::Instant{} || !has_passed(unread.since + kPatience)) return;
+  if (local.board.now().commits_hang_since == model::Instant{} || !has_passed(unread.since + kPatience)) return;
   for (const int pid : unread.by_senders) {
     const auto stat = system::process_stat(pid);
     if (!stat || stat->state != 'T') continue;
     const auto process = system::open_pidfd_of(*stat);
     if (!process) continue;
-    site.warn(fmt::format("commits wait for a WAL sender that is stopped (pid {}): ending it", pid));
+    local.warn(fmt::format("commits wait for a WAL sender that is stopped (pid {}): ending it", pid));
     for (const int signal : {SIGTERM, SIGCONT}) (void)system::send_signal(*process, signal);  // ESRCH: it has ended
   }
 }
 
-void tell_whether_pending(Site& site) {
-  const auto& unread = site.names_to_read;
+void tell_whether_pending(LocalServer& local) {
+  const auto& unread = local.names_to_read;
   const bool is_pending = unread && (unread->by_checkpointer || !unread->by_senders.empty());
-  if (is_pending == site.board.now().sync_names_pending) return;
-  site.board.change([is_pending](model::PostgresNode& node) { node.sync_names_pending = is_pending; });
+  if (is_pending == local.board.now().sync_names_pending) return;
+  local.board.change([is_pending](model::PostgresNode& node) { node.sync_names_pending = is_pending; });
 }
 
 }  // namespace
 
-void have_names_read_again(Site& site) {
-  site.names_to_read = have_senders_read(site);
-  site.names_to_read->by_checkpointer = true;
-  tell_whether_pending(site);
+void have_names_read_again(LocalServer& local) {
+  local.names_to_read = have_senders_read(local);
+  local.names_to_read->by_checkpointer = true;
+  tell_whether_pending(local);
 }
 
-asio::awaitable<void> learn_whether_names_are_in_force(std::shared_ptr<Site> site, std::string before,
+asio::awaitable<void> learn_whether_names_are_in_force(std::shared_ptr<LocalServer> local, std::string before,
                                                        Deadline deadline) {
-  const model::SyncNames& names = site->board.now().sync_names;
+  const model::SyncNames& names = local->board.now().sync_names;
   if (names.kind == model::SyncNames::Kind::kOff) {
-    site->names_to_read.reset();
+    local->names_to_read.reset();
   } else if (names.text != before) {
     const bool were_none = model::parse_sync_names(before).kind == model::SyncNames::Kind::kOff;
-    const bool was_awaited = site->names_to_read && site->names_to_read->by_checkpointer;
-    site->names_to_read = have_senders_read(*site);
-    site->names_to_read->by_checkpointer = were_none || was_awaited;
+    const bool was_awaited = local->names_to_read && local->names_to_read->by_checkpointer;
+    local->names_to_read = have_senders_read(*local);
+    local->names_to_read->by_checkpointer = were_none || was_awaited;
   }
-  tell_whether_pending(*site);
-  const auto unread = site->names_to_read;  // what is learnt here is of these names, whatever comes meanwhile
+  tell_whether_pending(*local);
+  const auto unread = local->names_to_read;  // what is learnt here is of these names, whatever comes meanwhile
   if (!unread) co_return;
   std::erase_if(unread->by_senders, [](int pid) { return !system::has_pending_signal(pid, SIGHUP); });
-  end_stopped_senders(*site, *unread);
+  end_stopped_senders(*local, *unread);
   if (unread->by_checkpointer && unread->checkpointer == 0) {
-    unread->checkpointer = (co_await find_checkpointer(*site, deadline)).pid;
+    unread->checkpointer = (co_await find_checkpointer(*local, deadline)).pid;
     if (unread->checkpointer != 0) have_it_reload(unread->checkpointer);
   }
   if (unread->by_checkpointer && unread->checkpointer != 0) {
-    const bool has_read = co_await checkpointer_has_read(*site, *unread, deadline);
+    const bool has_read = co_await checkpointer_has_read(*local, *unread, deadline);
     if (has_read) unread->by_checkpointer = false;
   }
   // A standby may have been promoted since it was last asked, and have confirmed a commit: the next look tells both.
-  if (site->board.now().is_primary) tell_whether_pending(*site);
+  if (local->board.now().is_primary) tell_whether_pending(*local);
 }
 
 }  // namespace matriarch::postgres

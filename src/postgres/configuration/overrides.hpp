@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
@@ -17,9 +18,9 @@ std::set<std::string> owned_settings_in(std::string_view auto_conf, const model:
 
 // Takes them out, has a running server reload, and keeps node().sync_names_overridden and sync_overrides_ended true.
 // Requires the turn of site.of_configuration, and a postgresql.conf that has our values.
-asio::awaitable<Outcome> take_out_overrides(Site& site, model::PostgresRole role);
+asio::awaitable<Outcome> take_out_overrides(LocalServer& local, model::PostgresRole role);
 
 // Does so whenever the file changes, for as long as that server runs.
-asio::awaitable<void> watch_overrides(std::shared_ptr<Site> site, ProcessId process);
+asio::awaitable<void> watch_overrides(std::shared_ptr<LocalServer> local, ProcessId process);
 
 }  // namespace matriarch::postgres

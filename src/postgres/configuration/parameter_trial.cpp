@@ -13,8 +13,8 @@
 
 #include "model/failure.hpp"
 #include "model/guc_table.hpp"
+#include "postgres/files/local_files.hpp"
 #include "postgres/files/server_files.hpp"
-#include "postgres/files/site_files.hpp"
 #include "postgres/formats/member_names.hpp"
 #include "postgres/formats/server_parameters.hpp"
 #include "postgres/formats/text.hpp"
@@ -73,8 +73,8 @@ class MockDataDirectory {
     fs::permissions(data(), fs::perms::owner_all);
     for (const char* name : {"PG_VERSION", "global/pg_control"}) fs::copy_file(real / name, data() / name);
     copy_alterations_but({});
-    link_site_files(real, data());
-    link_site_files(real.parent_path(), top_);
+    link_local_files(real, data());
+    link_local_files(real.parent_path(), top_);
   }
 
   void copy_alterations_but(const std::set<std::string>& names) const {

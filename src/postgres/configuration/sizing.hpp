@@ -5,15 +5,16 @@
 #include <string>
 
 #include "model/derived_parameters.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
 // In MB, of the members whose disk is smaller than this one's; 0: there is none.
-std::uint64_t smallest_wal_disk(const Site& site);
+std::uint64_t smallest_wal_disk(const LocalServer& local);
 
 // None where that setting is off, or the host cannot be measured. `configured` are the other parameters.
-asio::awaitable<model::DerivedParameters> derive_parameters(Site& site,
+asio::awaitable<model::DerivedParameters> derive_parameters(LocalServer& local,
                                                             const std::map<std::string, std::string>& configured);
 
 }  // namespace matriarch::postgres

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "postgres/files/local_files.hpp"
 #include "postgres/files/server_files.hpp"
-#include "postgres/files/site_files.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "system/file.hpp"
 

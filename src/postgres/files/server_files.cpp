@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include "postgres/files/site_files.hpp"
+#include "postgres/files/local_files.hpp"
 #include "postgres/files/tablespaces.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/wal_file.hpp"

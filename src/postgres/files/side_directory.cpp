@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "postgres/files/server_files.hpp"
-#include "postgres/files/site_files.hpp"
+#include "postgres/files/local_files.hpp"
 #include "postgres/files/workplace.hpp"
 #include "system/file.hpp"
 
@@ -19,7 +19,7 @@ std::string aside_of(const std::string& real) {
 }
 
 bool is_of_site(const fs::path& entry) {
-  return is_file_of_site(entry.filename().native()) || is_anchored(entry);
+  return is_local_file(entry.filename().native()) || is_anchored(entry);
 }
 
 // REQUIRES: all in it is ours, but for what is `spared`.

@@ -5,8 +5,8 @@
 
 #include <boost/algorithm/string/replace.hpp>
 
+#include "postgres/files/local_files.hpp"
 #include "postgres/files/server_files.hpp"
-#include "postgres/files/site_files.hpp"
 #include "postgres/formats/text.hpp"
 #include "system/disk_space.hpp"
 #include "system/file.hpp"

@@ -3,25 +3,26 @@
 
 #include <memory>
 
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
 // The descriptor for the stdout and stderr of a server that is about to be started. If it is -1, the server writes
 // where we do.
-asio::awaitable<std::shared_ptr<system::Fd>> open_server_log(std::shared_ptr<Site> site);
+asio::awaitable<std::shared_ptr<system::Fd>> open_server_log(std::shared_ptr<LocalServer> local);
 // Replaces the process that copies the running server's log, if that was killed. True if it has.
-asio::awaitable<bool> resume_server_log(Site& site);
+asio::awaitable<bool> resume_server_log(LocalServer& local);
 
 // For a server that did not start, or ended by itself.
-asio::awaitable<void> learn_why_it_ended(std::shared_ptr<Site> site);
+asio::awaitable<void> learn_why_it_ended(std::shared_ptr<LocalServer> local);
 // For a standby that runs without a source of WAL.
-asio::awaitable<void> learn_why_it_receives_nothing(std::shared_ptr<Site> site);
+asio::awaitable<void> learn_why_it_receives_nothing(std::shared_ptr<LocalServer> local);
 // After a reload: a running server passes over a wrong line of its files, and does not start with it.
-asio::awaitable<void> learn_what_it_refuses(Site& site, Deadline deadline);
+asio::awaitable<void> learn_what_it_refuses(LocalServer& local, Deadline deadline);
 // Takes the error of one of the agent's own queries, and shows it if the server has refused the login.
-void note_if_not_let_in(Site& site, const QueryError& error);
+void note_if_not_let_in(LocalServer& local, const QueryError& error);
 // For a server that serves, or receives WAL.
-void forget_complaint(Site& site);
+void forget_complaint(LocalServer& local);
 
 }  // namespace matriarch::postgres

@@ -2,17 +2,18 @@
 // no trace but its log, and new processes.
 #pragma once
 
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
 // After a status query: a server that has another checkpointer than before has crashed.
-asio::awaitable<void> look_for_crash(Site& site, Deadline deadline);
+asio::awaitable<void> look_for_crash(LocalServer& local, Deadline deadline);
 
 // Counts one in node().crashes.
-void note_crash(Site& site);
+void note_crash(LocalServer& local);
 
 // For people. Empty: there were fewer than three in the last ten minutes.
-std::string repeated_crashes(const Site& site);
+std::string repeated_crashes(const LocalServer& local);
 
 }  // namespace matriarch::postgres

@@ -5,11 +5,12 @@
 // it also cuts off a living client that pauses while it reads. So the kernel is asked who really answers no more.
 #pragma once
 
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
 // In the background, until that setting changes or the instance is gone.
-void watch_for_dead_clients(const std::shared_ptr<Site>& site);
+void watch_for_dead_clients(const std::shared_ptr<LocalServer>& local);
 
 }  // namespace matriarch::postgres

@@ -17,6 +17,7 @@
 #include "postgres/files/tablespaces.hpp"
 #include "postgres/health/troubles.hpp"
 #include "postgres/health/wal_flush.hpp"
+#include "postgres/local_server.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
 
@@ -112,10 +113,10 @@ struct UnderWay {
   std::shared_ptr<std::atomic<bool>> wal_writes = std::make_shared<std::atomic<bool>>(false);
 };
 
-asio::awaitable<void> look(std::shared_ptr<Site> site, std::shared_ptr<UnderWay> under_way,
+asio::awaitable<void> look(std::shared_ptr<LocalServer> local, std::shared_ptr<UnderWay> under_way,
                            std::shared_ptr<Watches> watches) {
-  auto work = [data = site->data_directory(), settings = site->settings, node = site->board.node(),
-               conf = site->paths().conf(), postmaster = site->postmaster.process, wal_writes = under_way->wal_writes,
+  auto work = [data = local->data_directory(), settings = local->settings, node = local->board.node(),
+               conf = local->paths().conf(), postmaster = local->postmaster.process, wal_writes = under_way->wal_writes,
                watches] {
     Look found = look_at(data, settings->dynamic.ballast, *wal_writes);
     if (found.lacks_files()) return found;
@@ -127,18 +128,18 @@ asio::awaitable<void> look(std::shared_ptr<Site> site, std::shared_ptr<UnderWay>
       found.add(watches->shared_memory.look(postmaster->pid, node->server_version >= 150000));
     return found;
   };
-  under_way->look = co_await on_file_thread(site->disk_thread, std::move(work));
+  under_way->look = co_await on_file_thread(local->disk_thread, std::move(work));
   under_way->ended.notify_all();
 }
 
-void tell(Site& site, const FileSystemLook& look) {
-  if (site.board.now().disk_used != look.used || site.board.now().disks != look.disks) {
-    site.board.change([&](model::PostgresNode& node) {
+void tell(LocalServer& local, const FileSystemLook& look) {
+  if (local.board.now().disk_used != look.used || local.board.now().disks != look.disks) {
+    local.board.change([&](model::PostgresNode& node) {
       node.disk_used = look.used;
       node.disks = look.disks;
     });
   }
-  note_troubles(site, model::Topic::kDisks, look.troubles);
+  note_troubles(local, model::Topic::kDisks, look.troubles);
 }
 
 // If all nodes share one storage, the others must have reported their trouble before the primary is called stalled, or
@@ -151,59 +152,61 @@ model::Milliseconds between_looks(const model::DynamicSettings& dynamic) {
 }
 
 // Behind a data disk that hangs commits may go on, from memory into a sound pg_wal: such a server has not stalled.
-asio::awaitable<void> await_look(Site& site, UnderWay& under_way) {
-  const model::Milliseconds patience = site.settings->dynamic.storage_stall_after;
+asio::awaitable<void> await_look(LocalServer& local, UnderWay& under_way) {
+  const model::Milliseconds patience = local.settings->dynamic.storage_stall_after;
   const auto tell_of = [&](model::Milliseconds time, bool stalls) {
     const std::string trouble =
-        fmt::format("nothing was written to {}{} for {} s", site.data_directory(),
+        fmt::format("nothing was written to {}{} for {} s", local.data_directory(),
                     *under_way.wal_writes ? "" : "/pg_wal", std::chrono::duration<double>(time).count());
-    tell(site, {{{stalls ? TroubleKind::kDiskStalled : TroubleKind::kDiskHangs, trouble}}, site.board.now().disk_used});
+    tell(local,
+         {{{stalls ? TroubleKind::kDiskStalled : TroubleKind::kDiskHangs, trouble}}, local.board.now().disk_used});
   };
-  model::Lsn before = site.board.now().lsn;
-  for (int halves = 1; !under_way.look && !site.closed; ++halves) {
+  model::Lsn before = local.board.now().lsn;
+  for (int halves = 1; !under_way.look && !local.closed; ++halves) {
     const Deadline half_over = patience.count() > 0 ? deadline_in(patience / 2) : kNever;
     const bool in_time = co_await under_way.ended.wait_beyond(0, half_over);
     if (in_time) co_return;
     // An earlier look may hang still.
-    if (halves == 1) tell_of(patience / 2, has_trouble(site.board.now().troubles, TroubleKind::kDiskStalled));
+    if (halves == 1) tell_of(patience / 2, has_trouble(local.board.now().troubles, TroubleKind::kDiskStalled));
     if (halves % 2 != 0) continue;
-    const bool wal_stands = std::exchange(before, site.board.now().lsn) == site.board.now().lsn;
+    const bool wal_stands = std::exchange(before, local.board.now().lsn) == local.board.now().lsn;
     tell_of(patience, !*under_way.wal_writes || wal_stands);
   }
 }
 
 // A server that cannot use its files for `storage_stall_after` counts as stalled. That leaves time to undo a slip of
 // chown or mv.
-bool has_lacked_files_for_long(Site& site, const Look& look) {
-  if (!look.lacks_files()) site.lacks_files_since.reset();
+bool has_lacked_files_for_long(LocalServer& local, const Look& look) {
+  if (!look.lacks_files()) local.lacks_files_since.reset();
   if (!look.lacks_files()) return false;
-  if (!site.lacks_files_since) site.lacks_files_since = boot_now();
-  const model::Milliseconds patience = site.settings->dynamic.storage_stall_after;
-  return patience.count() > 0 && boot_now() >= *site.lacks_files_since + patience;
+  if (!local.lacks_files_since) local.lacks_files_since = boot_now();
+  const model::Milliseconds patience = local.settings->dynamic.storage_stall_after;
+  return patience.count() > 0 && boot_now() >= *local.lacks_files_since + patience;
 }
 
 // Nothing when the agent ends meanwhile.
-asio::awaitable<std::optional<Look>> look_and_tell(std::shared_ptr<Site> site, std::shared_ptr<Watches> watches) {
+asio::awaitable<std::optional<Look>> look_and_tell(std::shared_ptr<LocalServer> local,
+                                                   std::shared_ptr<Watches> watches) {
   const auto under_way = std::make_shared<UnderWay>();
-  asio::co_spawn(site->executor, look(site, under_way, watches), asio::detached);
-  co_await await_look(*site, *under_way);
+  asio::co_spawn(local->executor, look(local, under_way, watches), asio::detached);
+  co_await await_look(*local, *under_way);
   if (!under_way->look) co_return std::nullopt;
-  if (has_lacked_files_for_long(*site, *under_way->look))
+  if (has_lacked_files_for_long(*local, *under_way->look))
     under_way->look->troubles.push_back({TroubleKind::kDiskStalled, "that has not passed"});
-  if (site->is_running()) {
-    const model::Troubles of_flush = co_await watches->wal_flush.look(*site);
+  if (local->is_running()) {
+    const model::Troubles of_flush = co_await watches->wal_flush.look(*local);
     under_way->look->add({of_flush});
   }
-  tell(*site, *under_way->look);
+  tell(*local, *under_way->look);
   co_return under_way->look;
 }
 
-asio::awaitable<void> look_while_down(std::shared_ptr<Site> site, std::weak_ptr<void> wanted) {
+asio::awaitable<void> look_while_down(std::shared_ptr<LocalServer> local, std::weak_ptr<void> wanted) {
   const auto watches = std::make_shared<Watches>();
   for (;;) {
     co_await sleep_for(kBetweenLooks);
-    if (wanted.expired() || site->closed) co_return;
-    if (!site->is_running()) co_await look_and_tell(site, watches);
+    if (wanted.expired() || local->closed) co_return;
+    if (!local->is_running()) co_await look_and_tell(local, watches);
   }
 }
 
@@ -221,14 +224,14 @@ system::SystemResult<Ballast> make_ballast(const std::string& file, std::uint64_
 
 }  // namespace
 
-std::shared_ptr<void> watch_disk_without_server(const std::shared_ptr<Site>& site) {
+std::shared_ptr<void> watch_disk_without_server(const std::shared_ptr<LocalServer>& local) {
   auto wanted = std::make_shared<Done>();
-  asio::co_spawn(site->executor, look_while_down(site, wanted), asio::detached);
+  asio::co_spawn(local->executor, look_while_down(local, wanted), asio::detached);
   return wanted;
 }
 
-asio::awaitable<Outcome> prepare_disks(Site& site) {
-  auto work = [data = site.data_directory(), size = site.settings->dynamic.ballast] {
+asio::awaitable<Outcome> prepare_disks(LocalServer& local) {
+  auto work = [data = local.data_directory(), size = local.settings->dynamic.ballast] {
     const std::string wal = data + "/pg_wal";
     Look look;
     if (system::free_space(wal).value_or(kLeastFreeBytes) < kLeastFreeBytes) look_at_ballast(wal, size, look);
@@ -243,24 +246,25 @@ asio::awaitable<Outcome> prepare_disks(Site& site) {
     }
     return look;
   };
-  const Look look = co_await on_file_thread(site.files, std::move(work));
-  if (!look.ballast_error.empty()) site.warn(look.ballast_error);
+  const Look look = co_await on_file_thread(local.files, std::move(work));
+  if (!look.ballast_error.empty()) local.warn(look.ballast_error);
   if (look.troubles.empty()) co_return Outcome();
-  tell(site, look);
+  tell(local, look);
   co_return failure(to_text(look.troubles));
 }
 
-asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) {
+asio::awaitable<void> watch_disk(std::shared_ptr<LocalServer> local, ProcessId process) {
   std::string ballast_error;
   const auto watches = std::make_shared<Watches>();
-  site->lacks_files_since.reset();
-  while (site->postmaster.is(process) && !site->closed) {
-    const auto seen = co_await look_and_tell(site, watches);
+  local->lacks_files_since.reset();
+  while (local->postmaster.is(process) && !local->closed) {
+    const auto seen = co_await look_and_tell(local, watches);
     if (!seen) co_return;
     const std::string before = std::exchange(ballast_error, seen->ballast_error);
     if (!ballast_error.empty() && ballast_error != before)
-      site->warn(fmt::format("no reserve of disk space (matriarch.health.ballast: 0 does without): {}", ballast_error));
-    co_await sleep_for(between_looks(site->settings->dynamic));
+      local->warn(
+          fmt::format("no reserve of disk space (matriarch.health.ballast: 0 does without): {}", ballast_error));
+    co_await sleep_for(between_looks(local->settings->dynamic));
   }
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "postgres/files/file_system.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 #include "system/error.hpp"
 
@@ -22,13 +23,13 @@ system::SystemResult<Ballast> trim_ballast(const std::string& wal_directory, std
 
 // Before WAL is replayed. Releases the ballast if the disk is full: a server may have filled it, and died, between two
 // looks. Fails while a tablespace with tables is missing.
-asio::awaitable<Outcome> prepare_disks(Site& site);
+asio::awaitable<Outcome> prepare_disks(LocalServer& local);
 
 // Looks at the disks again and again, as long as that postmaster runs.
-asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process);
+asio::awaitable<void> watch_disk(std::shared_ptr<LocalServer> local, ProcessId process);
 
 // The same for a stop or a restart, which go on working with files when the postmaster has ended. Lasts as long as the
 // result is kept.
-[[nodiscard]] std::shared_ptr<void> watch_disk_without_server(const std::shared_ptr<Site>& site);
+[[nodiscard]] std::shared_ptr<void> watch_disk_without_server(const std::shared_ptr<LocalServer>& local);
 
 }  // namespace matriarch::postgres

@@ -1,12 +1,13 @@
 // The site's own judgement of this node: matriarch.health.command.
 #pragma once
 
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
 // Runs the command again and again, as long as that server runs. Its last verdict outlasts the server, so that a node
 // that has given way does not win again.
-asio::awaitable<void> watch_health(std::shared_ptr<Site> site, ProcessId process);
+asio::awaitable<void> watch_health(std::shared_ptr<LocalServer> local, ProcessId process);
 
 }  // namespace matriarch::postgres

@@ -3,33 +3,34 @@
 #include <algorithm>
 
 #include "model/fitness.hpp"
+#include "postgres/local_server.hpp"
 
 namespace matriarch::postgres {
 
 using model::Topic;
 
-void note_troubles(Site& site, Topic topic, model::Troubles found) {
-  const auto before = site.board.node();
+void note_troubles(LocalServer& local, Topic topic, model::Troubles found) {
+  const auto before = local.board.node();
   model::Troubles troubles = before->troubles;
   replace_troubles(troubles, topic, std::move(found));
   if (troubles == before->troubles) return;
-  site.board.change([&](model::PostgresNode& node) { node.troubles = troubles; });
+  local.board.change([&](model::PostgresNode& node) { node.troubles = troubles; });
 
   const auto was = handicaps_of(troubles_of(before->troubles, topic)), is = handicaps_of(troubles_of(troubles, topic));
   if (std::ranges::equal(was, is, {}, &model::Trouble::kind, &model::Trouble::kind)) return;
   const bool is_of_disks = topic == Topic::kDisks;
   if (is.empty()) {
-    site.journal.event(is_of_disks ? "disk_sound" : "trouble_over",
-                       {{"reason", is_of_disks ? "it writes, and has room" : to_text(was)}});
+    local.journal.event(is_of_disks ? "disk_sound" : "trouble_over",
+                        {{"reason", is_of_disks ? "it writes, and has room" : to_text(was)}});
   } else {
-    site.journal.event(is_of_disks ? "disk_trouble" : "trouble", {{"reason", to_text(is)}});
-    site.warn((is_of_disks ? "the disk: " : "") + to_text(is));
+    local.journal.event(is_of_disks ? "disk_trouble" : "trouble", {{"reason", to_text(is)}});
+    local.warn((is_of_disks ? "the disk: " : "") + to_text(is));
   }
-  site.board.tell("its fitness changed");
+  local.board.tell("its fitness changed");
 }
 
-void note_complaint(Site& site, model::Trouble complaint) {
-  note_troubles(site, Topic::kServer, {std::move(complaint)});
+void note_complaint(LocalServer& local, model::Trouble complaint) {
+  note_troubles(local, Topic::kServer, {std::move(complaint)});
 }
 
 }  // namespace matriarch::postgres

@@ -1,6 +1,7 @@
 #include "postgres/health/wal_flush.hpp"
 
 #include <fmt/format.h>
+#include "postgres/local_server.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -12,9 +13,9 @@ constexpr std::string_view kFlushIsAwaited =
 
 }  // namespace
 
-asio::awaitable<model::Troubles> WalFlushWatch::look(Site& site) {
-  const model::Milliseconds patience = site.settings->dynamic.storage_stall_after;
-  const auto node = site.board.node();
+asio::awaitable<model::Troubles> WalFlushWatch::look(LocalServer& local) {
+  const model::Milliseconds patience = local.settings->dynamic.storage_stall_after;
+  const auto node = local.board.node();
   const bool has_moved = std::exchange(flushed_, node->lsn) != node->lsn;
   if (has_moved || !node->is_primary || patience.count() == 0) {
     awaited_since_.reset();
@@ -23,7 +24,7 @@ asio::awaitable<model::Troubles> WalFlushWatch::look(Site& site) {
   if (!awaited_since_ && !has_passed(next_question_)) co_return model::Troubles();
   next_question_ = deadline_in(patience / 2);
   std::string sql = fmt::format(kFlushIsAwaited, model::format_lsn(flushed_));
-  const auto waiting = co_await site.session.query(std::move(sql), deadline_in(model::Milliseconds(1000)));
+  const auto waiting = co_await local.session.query(std::move(sql), deadline_in(model::Milliseconds(1000)));
   if (waiting && waiting->empty()) awaited_since_.reset();
   if (waiting && !waiting->empty()) {  // without an answer no time is counted: the WAL may have moved unseen
     awaited_at_ = std::chrono::steady_clock::now();

@@ -14,6 +14,7 @@
 #include "postgres/files/server_files.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/health/troubles.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/process/backends.hpp"
 #include "postgres/process/fence.hpp"
 #include "postgres/process/server_process.hpp"
@@ -35,11 +36,12 @@ model::ClientSession session_in(const Row& row) {
 }
 
 // Logs them, and records the event `sessions_ended`.
-void tell_sessions_ended(Site& site, const std::vector<model::ClientSession>& sessions, const std::string& reason) {
+void tell_sessions_ended(LocalServer& local, const std::vector<model::ClientSession>& sessions,
+                         const std::string& reason) {
   if (sessions.empty()) return;
   const std::string who = model::to_text(sessions);
-  site.warn(fmt::format("ending sessions ({}): {}", reason, who));
-  site.journal.event("sessions_ended", {{"sessions", who}, {"reason", reason}});
+  local.warn(fmt::format("ending sessions ({}): {}", reason, who));
+  local.journal.event("sessions_ended", {{"sessions", who}, {"reason", reason}});
 }
 
 // ---- a stop ---------------------------------------------------------------------------------------------------------
@@ -53,7 +55,7 @@ enum class StopStage { kSessionsEnd, kSendersFinish, kCheckpoint, kCheckpointIsS
 // Watches one stop.
 class StopWatch {
  public:
-  StopWatch(Site& site, StopBlockers& blockers) : site_(site), blockers_(blockers) {}
+  StopWatch(LocalServer& local, StopBlockers& blockers) : local_(local), blockers_(blockers) {}
 
   // One look at the server's processes. Returns the sessions that were told to end and have not done so in time.
   asio::awaitable<std::vector<model::ClientSession>> look(Backends backends) {
@@ -100,7 +102,7 @@ class StopWatch {
   // A process that has lately waited for the disk is given more time: no signal ends such a wait, and one that removes
   // its files is ending already.
   bool has_had_its_time(const Watched& watched) const {
-    const model::DynamicSettings& dynamic = site_.settings->dynamic;
+    const model::DynamicSettings& dynamic = local_.settings->dynamic;
     const auto time = std::max(model::kSessionEndsWithin,
                                dynamic.synchronous() ? dynamic.primary_stop_timeout : model::Milliseconds(0));
     return watched.told_at && age_of(*watched.told_at) >= time &&
@@ -117,7 +119,7 @@ class StopWatch {
     const auto is_it = [&](const auto& member) {
       return model::equal_without_case(member.first.text, session.application);
     };
-    return session.database.empty() && site_.cluster && std::ranges::any_of(site_.cluster->members, is_it);
+    return session.database.empty() && local_.cluster && std::ranges::any_of(local_.cluster->members, is_it);
   }
 
   void enter(StopStage stage) {
@@ -127,9 +129,9 @@ class StopWatch {
   asio::awaitable<void> learn_stage() {
     if (stage_ == StopStage::kSessionsEnd) enter(StopStage::kSendersFinish);
     if (stage_ == StopStage::kCheckpointIsSent || age_of(stage_since_) < kForConsumer) co_return;
-    const auto read = co_await read_control_data(site_);
+    const auto read = co_await read_control_data(local_);
     if (!read) co_return;  // the stage stays
-    const model::ControlData& control = *site_.board.now().control;
+    const model::ControlData& control = *local_.board.now().control;
     if (control.was_cleanly_shut_down())
       enter(StopStage::kCheckpointIsSent);
     else if (control.cluster_state == "shutting down")
@@ -169,10 +171,10 @@ class StopWatch {
       sender.told_at = now();
       ended.push_back(client_of(backend).session);
     }
-    tell_sessions_ended(site_, ended, "PostgreSQL stops, and they have not confirmed the end of its WAL");
+    tell_sessions_ended(local_, ended, "PostgreSQL stops, and they have not confirmed the end of its WAL");
   }
 
-  Site& site_;
+  LocalServer& local_;
   StopBlockers& blockers_;
   StopStage stage_ = StopStage::kSessionsEnd;
   Deadline stage_since_ = now();
@@ -181,16 +183,17 @@ class StopWatch {
 };
 
 // Whether the server has rows that a kill would lose. If so, this says whom the stop waits for.
-asio::awaitable<bool> waits_for_unlogged_rows(Site& site, std::vector<model::ClientSession> stuck, Deadline until) {
-  auto look = [path = site.data_directory()] { return has_unlogged_rows(path); };
-  const bool has_rows = co_await on_file_thread(site.files, std::move(look));
+asio::awaitable<bool> waits_for_unlogged_rows(LocalServer& local, std::vector<model::ClientSession> stuck,
+                                              Deadline until) {
+  auto look = [path = local.data_directory()] { return has_unlogged_rows(path); };
+  const bool has_rows = co_await on_file_thread(local.files, std::move(look));
   if (!has_rows) co_return false;
   const std::string says = fmt::format(
       "the shutdown waits up to {} s more for sessions that do not end, because killing PostgreSQL would empty its "
       "unlogged tables: {}",
       std::chrono::ceil<std::chrono::seconds>(left_until(until)).count(), model::to_text(stuck));
-  site.warn(says);
-  note_complaint(site, {model::TroubleKind::kStopWaits, says});
+  local.warn(says);
+  note_complaint(local, {model::TroubleKind::kStopWaits, says});
   co_return true;
 }
 
@@ -225,8 +228,8 @@ struct Conflict {
   std::string error;                           // why nothing is known
 };
 
-asio::awaitable<Conflict> ask_for_conflict(Site& site, Deadline deadline) {
-  const auto rows = co_await site.session.query(fmt::format(kBlockersQuery, kSessionColumns), deadline);
+asio::awaitable<Conflict> ask_for_conflict(LocalServer& local, Deadline deadline) {
+  const auto rows = co_await local.session.query(fmt::format(kBlockersQuery, kSessionColumns), deadline);
   Conflict conflict;
   if (!rows) {
     conflict.error = rows.error().what;
@@ -242,8 +245,8 @@ asio::awaitable<Conflict> ask_for_conflict(Site& site, Deadline deadline) {
 
 // Between two looks at a snapshot the startup process sleeps for up to a second (WaitExceedsMaxStandbyDelay). Until it
 // has looked again, its wait event blames a session that may be gone.
-asio::awaitable<void> let_replay_look_again(Site& site) {
-  const auto startup = site.is_running() ? ServerProcess::startup_of(site.postmaster.process->pid) : std::nullopt;
+asio::awaitable<void> let_replay_look_again(LocalServer& local) {
+  const auto startup = local.is_running() ? ServerProcess::startup_of(local.postmaster.process->pid) : std::nullopt;
   if (!startup) co_return;
   startup->wake();
   const Deadline deadline = deadline_in(model::Milliseconds(200));
@@ -254,18 +257,18 @@ asio::awaitable<void> let_replay_look_again(Site& site) {
 
 // Repeats the signal: a session that cannot send its last message to a client that does not read needs a second one.
 // False if some are still there at the deadline.
-asio::awaitable<bool> end_sessions(Site& site, std::vector<model::ClientSession> sessions) {
+asio::awaitable<bool> end_sessions(LocalServer& local, std::vector<model::ClientSession> sessions) {
   std::vector<int> pids;
   pids.reserve(sessions.size());
   for (const auto& session : sessions) pids.push_back(session.pid);
   const std::string sql = fmt::format(
       "SELECT pg_catalog.pg_terminate_backend(pid) FROM pg_catalog.pg_stat_get_activity(NULL) WHERE pid IN ({})",
       fmt::join(pids, ","));
-  const auto server = site.postmaster.process;
+  const auto server = local.postmaster.process;
   const Deadline deadline = deadline_in(model::kSessionEndsWithin);
   for (model::Backoff backoff(model::Milliseconds(2), model::Milliseconds(100)); !has_passed(deadline);) {
-    if (site.closed || site.postmaster.process != server) co_return true;
-    const auto left = co_await site.session.query(sql, deadline_in(model::Milliseconds(1000)));
+    if (local.closed || local.postmaster.process != server) co_return true;
+    const auto left = co_await local.session.query(sql, deadline_in(model::Milliseconds(1000)));
     if (left && left->empty()) co_return true;
     co_await sleep_for(backoff.after_failure());
   }
@@ -274,62 +277,62 @@ asio::awaitable<bool> end_sessions(Site& site, std::vector<model::ClientSession>
 
 // Kills the server if sessions that do not end hold up its promotion, since nothing else removes them. The rules then
 // go on as after a crash.
-asio::awaitable<void> fence_held_promotion(Site& site, std::string held_at) {
-  const Conflict conflict = co_await ask_for_conflict(site, deadline_in(model::Milliseconds(1000)));
-  if (conflict.at != held_at || !site.is_running() || site.board.now().role != model::PostgresRole::kPromoted)
+asio::awaitable<void> fence_held_promotion(LocalServer& local, std::string held_at) {
+  const Conflict conflict = co_await ask_for_conflict(local, deadline_in(model::Milliseconds(1000)));
+  if (conflict.at != held_at || !local.is_running() || local.board.now().role != model::PostgresRole::kPromoted)
     co_return;
-  tell_sessions_ended(site, conflict.next, "they hold up the promotion and do not end, so PostgreSQL is killed");
-  const auto killed =
-      co_await kill_server(*site.postmaster.process, site.directory.real_path, deadline_in(model::kSessionEndsWithin));
-  if (!killed) site.warn(killed.error());
+  tell_sessions_ended(local, conflict.next, "they hold up the promotion and do not end, so PostgreSQL is killed");
+  const auto killed = co_await kill_server(*local.postmaster.process, local.directory.real_path,
+                                           deadline_in(model::kSessionEndsWithin));
+  if (!killed) local.warn(killed.error());
 }
 
-bool streams(const Site& site) {
-  return site.board.now().replication_state == model::ReplicationState::kStreaming;
+bool streams(const LocalServer& local) {
+  return local.board.now().replication_state == model::ReplicationState::kStreaming;
 }
 
 // A new stream makes the rules look again, and they ask anew if it was not the stream that was needed.
-bool is_still_wanted(const Site& site) {
-  return !site.closed && site.is_running() && !site.board.now().is_primary && !has_passed(site.freeing_replay->until) &&
-         (site.freeing_replay->had_stream || !streams(site));
+bool is_still_wanted(const LocalServer& local) {
+  return !local.closed && local.is_running() && !local.board.now().is_primary &&
+         !has_passed(local.freeing_replay->until) && (local.freeing_replay->had_stream || !streams(local));
 }
 
 // PostgreSQL has no event for a conflict, so this polls. Sessions are ended only when replay has looked again, and
 // still waits for the same ones.
-asio::awaitable<void> keep_replay_free(std::shared_ptr<Site> site) {
+asio::awaitable<void> keep_replay_free(std::shared_ptr<LocalServer> local) {
   Conflict before;
-  while (is_still_wanted(*site)) {
-    const Conflict conflict = co_await ask_for_conflict(*site, deadline_in(model::Milliseconds(1000)));
+  while (is_still_wanted(*local)) {
+    const Conflict conflict = co_await ask_for_conflict(*local, deadline_in(model::Milliseconds(1000)));
     const bool lasts = conflict.at == before.at && conflict.next == before.next;
     if (!conflict.error.empty() && before.error.empty())
-      site->warn("cannot find out who holds up replay, so nobody is ended: " + conflict.error);
+      local->warn("cannot find out who holds up replay, so nobody is ended: " + conflict.error);
     before = conflict;
     if (conflict.next.empty()) {
       co_await sleep_for(model::Milliseconds(25));
       continue;
     }
     if (lasts) {
-      tell_sessions_ended(*site, conflict.next, "they may hold up replay, and " + site->freeing_replay->reason);
-      const bool have_ended = co_await end_sessions(*site, conflict.next);
-      if (!have_ended) co_await fence_held_promotion(*site, conflict.at);
+      tell_sessions_ended(*local, conflict.next, "they may hold up replay, and " + local->freeing_replay->reason);
+      const bool have_ended = co_await end_sessions(*local, conflict.next);
+      if (!have_ended) co_await fence_held_promotion(*local, conflict.at);
     }
-    co_await let_replay_look_again(*site);
+    co_await let_replay_look_again(*local);
   }
-  site->freeing_replay.reset();
+  local->freeing_replay.reset();
 }
 
 }  // namespace
 
-asio::awaitable<std::map<int, ConnectedClient>> connected_clients(Site& site, Deadline deadline) {
+asio::awaitable<std::map<int, ConnectedClient>> connected_clients(LocalServer& local, Deadline deadline) {
   std::string sql = fmt::format(
       "SELECT {}, CASE WHEN pg_catalog.pg_is_in_recovery() THEN pg_catalog.pg_last_wal_replay_lsn() "
       "ELSE pg_catalog.pg_current_wal_flush_lsn() END - w.sent_lsn > 256 * 1024 "
       "FROM pg_catalog.pg_stat_activity a LEFT JOIN pg_catalog.pg_stat_get_wal_senders() w USING (pid)",
       kSessionColumns);
-  const auto rows = co_await site.session.query(std::move(sql), deadline);
+  const auto rows = co_await local.session.query(std::move(sql), deadline);
   std::map<int, ConnectedClient> clients;
   // Without an answer, the last look at least tells who the members are.
-  for (const model::WalSender& sender : site.board.now().wal_senders) {
+  for (const model::WalSender& sender : local.board.now().wal_senders) {
     clients[sender.pid].session = {
         .pid = sender.pid, .user = sender.usename, .application = sender.application_name.text};
   }
@@ -341,38 +344,38 @@ asio::awaitable<std::map<int, ConnectedClient>> connected_clients(Site& site, De
   co_return clients;
 }
 
-asio::awaitable<void> keep_stop_free(std::shared_ptr<Site> site, ProcessId postmaster,
+asio::awaitable<void> keep_stop_free(std::shared_ptr<LocalServer> local, ProcessId postmaster,
                                      std::shared_ptr<StopBlockers> blockers) {
-  StopWatch watch(*site, *blockers);
+  StopWatch watch(*local, *blockers);
   const Deadline is_long_from = deadline_in(model::Milliseconds(500));
   Deadline kill_from = deadline_in(blockers->to_keep_unlogged_rows);
   bool has_looked_for_rows = false;
   std::vector<model::ClientSession> stuck;
   while (stuck.empty() || !has_passed(kill_from)) {
     co_await sleep_for(model::Milliseconds(has_passed(is_long_from) ? 100 : 20));
-    if (site->closed || !site->postmaster.is(postmaster)) co_return;
+    if (local->closed || !local->postmaster.is(postmaster)) co_return;
     Backends backends = backends_of(postmaster.pid);
     stuck = co_await watch.look(std::move(backends));
     if (stuck.empty() || has_passed(kill_from) || std::exchange(has_looked_for_rows, true)) continue;
-    const bool waits = co_await waits_for_unlogged_rows(*site, stuck, kill_from);
+    const bool waits = co_await waits_for_unlogged_rows(*local, stuck, kill_from);
     if (!waits) kill_from = {};
   }
-  if (!site->postmaster.is(postmaster)) co_return;
+  if (!local->postmaster.is(postmaster)) co_return;
   // Not by a signal to the session: a wait for a synchronous standby that is cancelled reports COMMIT.
-  tell_sessions_ended(*site, stuck, "they hold up the stop and do not end, so PostgreSQL is killed");
+  tell_sessions_ended(*local, stuck, "they hold up the stop and do not end, so PostgreSQL is killed");
   blockers->was_fenced = true;
   const auto killed =
-      co_await kill_server(postmaster, site->directory.real_path, deadline_in(model::kSessionEndsWithin));
-  if (!killed) site->warn(killed.error());
+      co_await kill_server(postmaster, local->directory.real_path, deadline_in(model::kSessionEndsWithin));
+  if (!killed) local->warn(killed.error());
 }
 
-asio::awaitable<void> learn_replay_blockers(Site& site, Deadline deadline) {
-  Conflict conflict = co_await ask_for_conflict(site, deadline);
-  site.board.change([&](model::PostgresNode& node) { node.replay_blockers = std::move(conflict.suspects); });
+asio::awaitable<void> learn_replay_blockers(LocalServer& local, Deadline deadline) {
+  Conflict conflict = co_await ask_for_conflict(local, deadline);
+  local.board.change([&](model::PostgresNode& node) { node.replay_blockers = std::move(conflict.suspects); });
 }
 
-asio::awaitable<void> end_overlong_reports(Site& site) {
-  const auto settings = site.settings;
+asio::awaitable<void> end_overlong_reports(LocalServer& local) {
+  const auto settings = local.settings;
   const auto longest = settings->dynamic.read_only.find(settings->name);
   if (longest == settings->dynamic.read_only.end()) co_return;
   std::string sql = fmt::format(
@@ -380,18 +383,18 @@ asio::awaitable<void> end_overlong_reports(Site& site) {
       "WHERE pg_catalog.pg_is_in_recovery() AND a.backend_type = 'client backend' "
       "AND a.xact_start < pg_catalog.now() - interval '{} ms'",
       kSessionColumns, longest->second.count());
-  const auto rows = co_await site.session.query(std::move(sql), site.tool_deadline());
-  if (!rows) co_return site.warn("cannot look for reports that have run too long: " + rows.error().what);
+  const auto rows = co_await local.session.query(std::move(sql), local.tool_deadline());
+  if (!rows) co_return local.warn("cannot look for reports that have run too long: " + rows.error().what);
   std::vector<model::ClientSession> ended;
   for (const Row& row : *rows) ended.push_back(session_in(row));
-  tell_sessions_ended(site, ended, "they hold back the primary's vacuum for longer than `read-only --longest-report`");
+  tell_sessions_ended(local, ended, "they hold back the primary's vacuum for longer than `read-only --longest-report`");
 }
 
-void free_replay(const std::shared_ptr<Site>& site, std::string reason) {
-  const bool is_under_way = site->freeing_replay.has_value();
-  site->freeing_replay = FreeingReplay{
-      .reason = std::move(reason), .until = deadline_in(model::kFreeReplayFor), .had_stream = streams(*site)};
-  if (!is_under_way) asio::co_spawn(site->executor, keep_replay_free(site), asio::detached);
+void free_replay(const std::shared_ptr<LocalServer>& local, std::string reason) {
+  const bool is_under_way = local->freeing_replay.has_value();
+  local->freeing_replay = FreeingReplay{
+      .reason = std::move(reason), .until = deadline_in(model::kFreeReplayFor), .had_stream = streams(*local)};
+  if (!is_under_way) asio::co_spawn(local->executor, keep_replay_free(local), asio::detached);
 }
 
 }  // namespace matriarch::postgres

@@ -3,20 +3,21 @@
 
 #include <map>
 
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
 // Sets node().replay_blockers (PostgreSQL manual, "Handling Query Conflicts").
-asio::awaitable<void> learn_replay_blockers(Site& site, Deadline deadline);
+asio::awaitable<void> learn_replay_blockers(LocalServer& local, Deadline deadline);
 
 // Ends those sessions in the background (ports::Postgres::free_replay). PostgreSQL itself does so only after
 // max_standby_streaming_delay, also in a promotion, and reads no new value of that setting while it waits.
-void free_replay(const std::shared_ptr<Site>& site, std::string reason);
+void free_replay(const std::shared_ptr<LocalServer>& local, std::string reason);
 
 // On a read-only member, ends the transactions that are older than its longest report: the primary's vacuum waits for
 // them.
-asio::awaitable<void> end_overlong_reports(Site& site);
+asio::awaitable<void> end_overlong_reports(LocalServer& local);
 
 struct ConnectedClient {
   model::ClientSession session;
@@ -34,11 +35,11 @@ struct StopBlockers {
 };
 
 // To be called just before the signal to stop: a server that stops answers no query.
-asio::awaitable<std::map<int, ConnectedClient>> connected_clients(Site& site, Deadline deadline);
+asio::awaitable<std::map<int, ConnectedClient>> connected_clients(LocalServer& local, Deadline deadline);
 
 // Until the postmaster is gone: ends the senders to receivers that are no members when their time is up, and fences the
 // server when a session or such a sender does not end.
-asio::awaitable<void> keep_stop_free(std::shared_ptr<Site> site, ProcessId postmaster,
+asio::awaitable<void> keep_stop_free(std::shared_ptr<LocalServer> local, ProcessId postmaster,
                                      std::shared_ptr<StopBlockers> blockers);
 
 }  // namespace matriarch::postgres

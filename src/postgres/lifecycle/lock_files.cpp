@@ -9,6 +9,7 @@
 
 #include "postgres/formats/text.hpp"
 #include "postgres/health/troubles.hpp"
+#include "postgres/local_server.hpp"
 #include "system/file.hpp"
 #include "system/proc.hpp"
 
@@ -24,17 +25,17 @@ struct LockPlaces {
   std::optional<pid_t> excused;  // see environment_despite()
 };
 
-LockPlaces lock_places(const Site& site, std::string_view socket_directories) {
-  LockPlaces places{.data_directory = site.directory.real_path,
-                    .program = std::filesystem::path(site.program("postgres")).filename(),
+LockPlaces lock_places(const LocalServer& local, std::string_view socket_directories) {
+  LockPlaces places{.data_directory = local.directory.real_path,
+                    .program = std::filesystem::path(local.program("postgres")).filename(),
                     .sockets = {},
-                    .excused = site.postmaster.stale};
+                    .excused = local.postmaster.stale};
   for (auto directory : split(socket_directories, ',')) {
     directory = trim(directory);
     if (directory.size() > 1 && directory.starts_with('"')) directory = directory.substr(1, directory.size() - 2);
     if (directory.empty() || directory.starts_with('@')) continue;  // an abstract socket has no lock file
     places.sockets.push_back(std::filesystem::path(places.data_directory) / directory /
-                             fmt::format(".s.PGSQL.{}", site.postgresql().port));
+                             fmt::format(".s.PGSQL.{}", local.postgresql().port));
   }
   return places;
 }
@@ -106,27 +107,27 @@ model::Result<std::vector<std::string>> remove_unused_locks(const LockPlaces& pl
 
 }  // namespace
 
-asio::awaitable<Outcome> clear_lock_files(Site& site, std::string socket_directories) {
-  const LockPlaces places = lock_places(site, socket_directories);
+asio::awaitable<Outcome> clear_lock_files(LocalServer& local, std::string socket_directories) {
+  const LockPlaces places = lock_places(local, socket_directories);
   auto look = [places] { return refused_lock_files(places); };
-  const auto suspects = co_await on_file_thread(site.files, std::move(look));
+  const auto suspects = co_await on_file_thread(local.files, std::move(look));
   if (suspects.empty()) co_return Outcome();
   co_await sleep_for(kLockIsFilledWithin);
   auto remove = [places, suspects] { return remove_unused_locks(places, suspects); };
-  const auto removed = co_await on_file_thread(site.files, std::move(remove));
+  const auto removed = co_await on_file_thread(local.files, std::move(remove));
   if (!removed) {
-    note_complaint(site, {model::TroubleKind::kEnded, removed.error()});
+    note_complaint(local, {model::TroubleKind::kEnded, removed.error()});
     co_return failure(removed.error());
   }
   for (const auto& file : *removed)
-    site.warn(fmt::format("removed the lock file {}: it named no server, and none uses it", file));
+    local.warn(fmt::format("removed the lock file {}: it named no server, and none uses it", file));
   co_return Outcome();
 }
 
-asio::awaitable<Outcome> clear_lock_files(Site& site) {
-  const auto& parameters = site.postgresql().parameters;
+asio::awaitable<Outcome> clear_lock_files(LocalServer& local) {
+  const auto& parameters = local.postgresql().parameters;
   const auto directories = parameters.find("unix_socket_directories");
-  return clear_lock_files(site, directories == parameters.end() ? std::string() : directories->second);
+  return clear_lock_files(local, directories == parameters.end() ? std::string() : directories->second);
 }
 
 }  // namespace matriarch::postgres

@@ -2,14 +2,15 @@
 // it, and one whose number another process has got since (miscinit.c, CreateLockFile).
 #pragma once
 
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
 // Removes such files: postmaster.pid, and the locks of our port in `socket_directories` (as unix_socket_directories
 // lists them). Fails, also into node().troubles, when a server may be using one.
-asio::awaitable<Outcome> clear_lock_files(Site& site, std::string socket_directories);
+asio::awaitable<Outcome> clear_lock_files(LocalServer& local, std::string socket_directories);
 // With the directories that our own settings name.
-asio::awaitable<Outcome> clear_lock_files(Site& site);
+asio::awaitable<Outcome> clear_lock_files(LocalServer& local);
 
 }  // namespace matriarch::postgres

@@ -6,6 +6,7 @@
 
 #include "postgres/formats/recovery_settings.hpp"
 #include "postgres/health/troubles.hpp"
+#include "postgres/local_server.hpp"
 #include "system/file.hpp"
 #include "system/proc.hpp"
 
@@ -46,49 +47,49 @@ std::optional<model::ManualWork> restore_in(const ConfigPaths& paths, bool has_o
       .may_follow = !has_target && (has_own_restore_command || !settings.contains("restore_command"))};
 }
 
-asio::awaitable<std::optional<model::ManualWork>> find_manual_work(Site& site, Found found) {
-  if (site.configuration.custom_bootstrap) co_return std::nullopt;  // that restore is ours
+asio::awaitable<std::optional<model::ManualWork>> find_manual_work(LocalServer& local, Found found) {
+  if (local.configuration.custom_bootstrap) co_return std::nullopt;  // that restore is ours
   if (serves_pg_upgrade(found)) {
     model::ManualWork upgrade{.what = "pg_upgrade works on the data directory: its server is left alone"};
     co_return upgrade;
   }
-  const auto ours = wanted_recovery_settings(*site.settings, std::nullopt, site.major_version());
-  auto look = [paths = site.paths(), has_command = ours.contains("restore_command")] {
+  const auto ours = wanted_recovery_settings(*local.settings, std::nullopt, local.major_version());
+  auto look = [paths = local.paths(), has_command = ours.contains("restore_command")] {
     return restore_in(paths, has_command);
   };
-  auto restore = co_await on_file_thread(site.files, std::move(look));
+  auto restore = co_await on_file_thread(local.files, std::move(look));
   if (!restore || !found.postmaster) co_return restore;
   restore->may_follow = false;
   if (found.file.status != PostmasterStatus::kReady) co_return restore;
   // Whatever files lie about, a server that may take writes has to be watched.
-  const auto read = co_await read_control_data(site);
-  const auto& control = site.board.now().control;
+  const auto read = co_await read_control_data(local);
+  const auto& control = local.board.now().control;
   if (!read || !control || control->was_primary()) co_return std::nullopt;
   co_return restore;
 }
 
 }  // namespace
 
-asio::awaitable<void> look_for_manual_work(Site& site, Found found) {
-  const auto work = co_await find_manual_work(site, std::move(found));
-  if (site.is_running() || (!work && !site.board.now().manual_work)) co_return;
-  const bool is_news = work != site.board.now().manual_work;
-  site.board.change([&](model::PostgresNode& node) { node.manual_work = work; });
-  note_complaint(site, {model::TroubleKind::kManualWork, work ? work->what : ""});
-  if (is_news) (void)co_await read_control_data(site);  // of other data now; a failure shows in node()
+asio::awaitable<void> look_for_manual_work(LocalServer& local, Found found) {
+  const auto work = co_await find_manual_work(local, std::move(found));
+  if (local.is_running() || (!work && !local.board.now().manual_work)) co_return;
+  const bool is_news = work != local.board.now().manual_work;
+  local.board.change([&](model::PostgresNode& node) { node.manual_work = work; });
+  note_complaint(local, {model::TroubleKind::kManualWork, work ? work->what : ""});
+  if (is_news) (void)co_await read_control_data(local);  // of other data now; a failure shows in node()
 }
 
-asio::awaitable<Outcome> spare_manual_work(Site& site, Found found, bool has_upstream) {
-  co_await look_for_manual_work(site, std::move(found));
-  const auto work = site.board.now().manual_work;
+asio::awaitable<Outcome> spare_manual_work(LocalServer& local, Found found, bool has_upstream) {
+  co_await look_for_manual_work(local, std::move(found));
+  const auto work = local.board.now().manual_work;
   if (work && !(work->may_follow && has_upstream)) co_return failure(work->what);
   if (work)
-    site.warn("recovery.signal is replaced by standby.signal: this restore has no target, and follows the leader");
-  if (site.configuration.keeps_recovery_settings) co_return Outcome();
-  auto read = [file = site.paths().auto_conf()] { return recovery_settings_of(file); };
-  const auto removed = co_await on_file_thread(site.files, std::move(read));
+    local.warn("recovery.signal is replaced by standby.signal: this restore has no target, and follows the leader");
+  if (local.configuration.keeps_recovery_settings) co_return Outcome();
+  auto read = [file = local.paths().auto_conf()] { return recovery_settings_of(file); };
+  const auto removed = co_await on_file_thread(local.files, std::move(read));
   if (!removed.empty()) {
-    site.warn(
+    local.warn(
         fmt::format("removing {} from postgresql.auto.conf: what this node needs belongs in postgresql.recovery_conf",
                     fmt::join(removed, ", ")));
   }

@@ -10,6 +10,7 @@
 #include "postgres/health/disk.hpp"
 #include "postgres/lifecycle/lock_files.hpp"
 #include "postgres/lifecycle/postmaster.hpp"
+#include "postgres/local_server.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::postgres {
@@ -49,34 +50,34 @@ Prepared prepare_single_user(const ConfigPaths& paths, int major_version) {
 
 }  // namespace
 
-asio::awaitable<Outcome> recover_single_user(std::shared_ptr<Site> site) {
-  if (site->is_running()) co_return failure("PostgreSQL is running");
-  co_await look_at_directory(*site);
-  const Found found = co_await look_for_postmaster(*site);
-  const auto unlocked = co_await clear_lock_files(*site);
+asio::awaitable<Outcome> recover_single_user(std::shared_ptr<LocalServer> local) {
+  if (local->is_running()) co_return failure("PostgreSQL is running");
+  co_await look_at_directory(*local);
+  const Found found = co_await look_for_postmaster(*local);
+  const auto unlocked = co_await clear_lock_files(*local);
   if (!unlocked) co_return unlocked;
-  const auto has_disks = co_await prepare_disks(*site);
+  const auto has_disks = co_await prepare_disks(*local);
   if (!has_disks) co_return has_disks;
-  auto prepare = [paths = site->paths(), version = site->major_version()] {
+  auto prepare = [paths = local->paths(), version = local->major_version()] {
     return prepare_single_user(paths, version);
   };
-  const auto prepared = co_await on_file_thread(site->files, std::move(prepare));
+  const auto prepared = co_await on_file_thread(local->files, std::move(prepare));
   if (!prepared.error.empty()) co_return failure(prepared.error);
-  site->board.change([](model::PostgresNode& node) { node.has_recovery_signal = false; });
+  local->board.change([](model::PostgresNode& node) { node.has_recovery_signal = false; });
 
-  std::vector<std::string> arguments{"--single", "-D", site->data_directory()},
+  std::vector<std::string> arguments{"--single", "-D", local->data_directory()},
       environment = environment_despite(found);
   environment.emplace_back("LC_ALL=C");
   arguments.insert(arguments.end(), prepared.options.begin(), prepared.options.end());
   arguments.push_back("template1");
-  const auto outcome = co_await run_tool(*site, "postgres", std::move(arguments), std::move(environment), kNever);
+  const auto outcome = co_await run_tool(*local, "postgres", std::move(arguments), std::move(environment), kNever);
   if (!outcome) co_return failure(outcome.error());
   if (!outcome->success()) {
-    site->log(ports::Level::kError,
-              fmt::format("single-user recovery wrote: {} / {}", trim(outcome->output), trim(outcome->errors)));
+    local->log(ports::Level::kError,
+               fmt::format("single-user recovery wrote: {} / {}", trim(outcome->output), trim(outcome->errors)));
     co_return failure("single-user recovery " + outcome->describe());
   }
-  co_return co_await read_control_data(*site);
+  co_return co_await read_control_data(*local);
 }
 
 }  // namespace matriarch::postgres

@@ -6,6 +6,7 @@
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/health/observe.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/process/backends.hpp"
 #include "postgres/process/server_process.hpp"
 
@@ -16,11 +17,11 @@ using model::Milliseconds;
 
 // The startup process may have asked for a receiver before it read the configuration. A postmaster handles such a
 // request before it accepts a later connection, so none is outstanding if there is no receiver before and after one.
-asio::awaitable<bool> end_receiver(Site& site, pid_t postmaster) {
+asio::awaitable<bool> end_receiver(LocalServer& local, pid_t postmaster) {
   if (!dismiss_wal_receiver(postmaster)) co_return false;
-  const auto& file = site.postmaster.file;
-  Conninfo address = to_address(local_address(*site.settings, file, !file.socket_directory.empty()));
-  const Reception reception = co_await knock_without_a_word(std::move(address), site.tool_deadline());
+  const auto& file = local.postmaster.file;
+  Conninfo address = to_address(local_address(*local.settings, file, !file.socket_directory.empty()));
+  const Reception reception = co_await knock_without_a_word(std::move(address), local.tool_deadline());
   if (reception != Reception::kAnswer) co_return false;
   co_return dismiss_wal_receiver(postmaster);
 }
@@ -32,7 +33,7 @@ asio::awaitable<bool> end_receiver(Site& site, pid_t postmaster) {
 //    and it reads the configuration before it starts another (WaitForWALToBecomeAvailable).
 // 2. It has a backlog, and so would not get there for long. But it reads the configuration before each record, and the
 //    third position that is seen after our signal belongs to a record that began after it. Then we end the receiver.
-asio::awaitable<Outcome> await_proof(Site& site, pid_t postmaster) {
+asio::awaitable<Outcome> await_proof(LocalServer& local, pid_t postmaster) {
   constexpr Milliseconds kPatience{3'000}, kForFirstProof{50};
   constexpr int kPositionsNeeded = 3;
   const Deadline second_proof_from = deadline_in(kForFirstProof);
@@ -43,7 +44,7 @@ asio::awaitable<Outcome> await_proof(Site& site, pid_t postmaster) {
     std::string sql =
         "SELECT pg_catalog.current_setting('primary_conninfo') = '', wait_event, pg_catalog.pg_last_wal_replay_lsn() "
         "FROM pg_catalog.pg_stat_get_activity(NULL) WHERE backend_type = 'startup'";
-    const auto rows = co_await site.session.query(std::move(sql), site.tool_deadline());
+    const auto rows = co_await local.session.query(std::move(sql), local.tool_deadline());
     if (!rows) co_return failure(rows.error().what);
     if (rows->size() != 1) co_return failure("recovery is over");
     const bool is_loaded = rows->front()[0] == "t";
@@ -52,9 +53,9 @@ asio::awaitable<Outcome> await_proof(Site& site, pid_t postmaster) {
       deadline = deadline_in(kPatience);
     bool is_proven = is_loaded && waits_for == "RecoveryRetrieveRetryInterval";
     if (!is_proven && is_loaded && positions >= kPositionsNeeded && has_passed(second_proof_from) &&
-        !site.configuration.upstream)
-      is_proven = co_await end_receiver(site, postmaster);
-    if (site.configuration.upstream) co_return failure("it was called off");
+        !local.configuration.upstream)
+      is_proven = co_await end_receiver(local, postmaster);
+    if (local.configuration.upstream) co_return failure("it was called off");
     if (is_proven) co_return Outcome();
     if (left_until(deadline) <= pause)
       co_return failure(is_loaded ? "replay is not at its end: " + waits_for : "the server keeps its primary_conninfo");
@@ -64,30 +65,31 @@ asio::awaitable<Outcome> await_proof(Site& site, pid_t postmaster) {
 
 }  // namespace
 
-asio::awaitable<Outcome> cut_stream(std::shared_ptr<Site> site) {
-  const auto process = site->postmaster.process;
-  if (!site->is_running()) co_return failure("PostgreSQL is not running");
-  site->configuration.upstream.reset();
-  skip_archive(site);  // what the old primary archives from now on was never confirmed
-  const auto reloaded = co_await rewrite_and_reload(*site);
+asio::awaitable<Outcome> cut_stream(std::shared_ptr<LocalServer> local) {
+  const auto process = local->postmaster.process;
+  if (!local->is_running()) co_return failure("PostgreSQL is not running");
+  local->configuration.upstream.reset();
+  skip_archive(local);  // what the old primary archives from now on was never confirmed
+  const auto reloaded = co_await rewrite_and_reload(*local);
   if (!reloaded) co_return reloaded;
   // The postmaster may pass the SIGHUP on to our backend before the startup process, which therefore gets one from us.
   const auto startup = ServerProcess::startup_of(process->pid);
   if (!startup) co_return failure("the startup process was not found");
   startup->wake();
-  const auto proven = co_await await_proof(*site, process->pid);
-  const auto measured = co_await query_status(site, site->tool_deadline());
-  if (site->postmaster.process != process) co_return failure("the server was restarted");
+  const auto proven = co_await await_proof(*local, process->pid);
+  const auto measured = co_await query_status(local, local->tool_deadline());
+  if (local->postmaster.process != process) co_return failure("the server was restarted");
   co_return proven ? measured : proven;
 }
 
-asio::awaitable<Outcome> run_fence_command(std::shared_ptr<Site> site, model::MemberName against) {
-  auto words = split_shell_words(site->settings->fence_command);
+asio::awaitable<Outcome> run_fence_command(std::shared_ptr<LocalServer> local, model::MemberName against) {
+  auto words = split_shell_words(local->settings->fence_command);
   if (!words || words->empty()) co_return failure("fence_command cannot be split into words");
   words->push_back(against.text);
-  words->push_back(site->settings->scope);
+  words->push_back(local->settings->scope);
   Command request{.argv = *words, .captures_output = false, .grace = Milliseconds(50)};
-  const auto outcome = co_await run_child(site->files, std::move(request), deadline_in(site->settings->fence_timeout));
+  const auto outcome =
+      co_await run_child(local->files, std::move(request), deadline_in(local->settings->fence_timeout));
   if (!outcome) co_return failure("fence_command could not be started: " + outcome.error());
   if (!outcome->success()) co_return failure("fence_command " + outcome->describe());
   co_return Outcome();

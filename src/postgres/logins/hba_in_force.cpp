@@ -9,6 +9,7 @@
 
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/text.hpp"
+#include "postgres/local_server.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -106,9 +107,9 @@ std::optional<fs::path> hba_file_changed_since(const fs::path& hba_file,
   return std::nullopt;
 }
 
-asio::awaitable<QueryResult<ServerHba>> read_server_hba(Site& site) {
-  auto rows = co_await site.session.query(kServerHbaQuery, site.tool_deadline());
-  co_return co_await server_hba_from(std::move(rows), site.files);
+asio::awaitable<QueryResult<ServerHba>> read_server_hba(LocalServer& local) {
+  auto rows = co_await local.session.query(kServerHbaQuery, local.tool_deadline());
+  co_return co_await server_hba_from(std::move(rows), local.files);
 }
 
 asio::awaitable<QueryResult<ServerHba>> read_server_hba(Conninfo conninfo, FileThreads& files, Deadline deadline) {

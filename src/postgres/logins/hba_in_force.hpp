@@ -9,6 +9,7 @@
 
 #include "model/hba_rules.hpp"
 #include "postgres/connection/connection.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
@@ -21,7 +22,7 @@ struct ServerHba {
 };
 
 // On the agent's session.
-asio::awaitable<QueryResult<ServerHba>> read_server_hba(Site& site);
+asio::awaitable<QueryResult<ServerHba>> read_server_hba(LocalServer& local);
 // On a connection of its own.
 asio::awaitable<QueryResult<ServerHba>> read_server_hba(Conninfo conninfo, FileThreads& files, Deadline deadline);
 

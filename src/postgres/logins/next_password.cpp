@@ -4,6 +4,7 @@
 
 #include "postgres/connection/connection.hpp"
 #include "postgres/formats/recovery_settings.hpp"
+#include "postgres/local_server.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -17,37 +18,37 @@ asio::awaitable<std::optional<std::string>> accepted_password(Conninfo conninfo,
   co_return (*connection)->password();
 }
 
-bool streams_with_two_passwords(const Site& site) {
-  const auto& upstream = site.configuration.upstream;
-  return !site.closed && site.postgresql().replication.other.contains(kNextPassword) && site.configuration.is_standby &&
-         upstream && !upstream->host.empty();
+bool streams_with_two_passwords(const LocalServer& local) {
+  const auto& upstream = local.configuration.upstream;
+  return !local.closed && local.postgresql().replication.other.contains(kNextPassword) &&
+         local.configuration.is_standby && upstream && !upstream->host.empty();
 }
 
-asio::awaitable<void> try_upstream(Site& site, model::Upstream upstream, RewriteFiles rewrite) {
-  Conninfo conninfo = upstream_conninfo(*site.settings, upstream, site.major_version());
+asio::awaitable<void> try_upstream(LocalServer& local, model::Upstream upstream, RewriteFiles rewrite) {
+  Conninfo conninfo = upstream_conninfo(*local.settings, upstream, local.major_version());
   const auto accepted = co_await accepted_password(std::move(conninfo), true, deadline_in(model::Milliseconds(2'000)));
-  if (!accepted || *accepted == site.configuration.upstream_takes || !streams_with_two_passwords(site)) co_return;
-  site.configuration.upstream_takes = *accepted;
-  if (!site.is_running()) co_return;  // the next start writes it
-  const auto written = co_await rewrite(site);
+  if (!accepted || *accepted == local.configuration.upstream_takes || !streams_with_two_passwords(local)) co_return;
+  local.configuration.upstream_takes = *accepted;
+  if (!local.is_running()) co_return;  // the next start writes it
+  const auto written = co_await rewrite(local);
   if (written) co_return;
-  site.configuration.upstream_takes.clear();
-  site.warn("could not put the password file into use: " + written.error().what);
+  local.configuration.upstream_takes.clear();
+  local.warn("could not put the password file into use: " + written.error().what);
 }
 
 // No event tells that another server has replayed an ALTER ROLE, so this polls. It does so rarely while the standby
 // streams, since an open stream needs no password.
-asio::awaitable<void> keep_trying_upstream(std::shared_ptr<Site> site, RewriteFiles rewrite) {
+asio::awaitable<void> keep_trying_upstream(std::shared_ptr<LocalServer> local, RewriteFiles rewrite) {
   std::optional<model::Upstream> tried;
   Deadline tried_at{};
-  while (streams_with_two_passwords(*site)) {
-    const bool streams = site->board.now().replication_state == model::ReplicationState::kStreaming;
+  while (streams_with_two_passwords(*local)) {
+    const bool streams = local->board.now().replication_state == model::ReplicationState::kStreaming;
     const bool is_due = has_passed(tried_at + std::chrono::seconds(streams ? 60 : 1));
-    if (site->is_running() && (is_due || tried != site->configuration.upstream)) {
-      tried = site->configuration.upstream;
+    if (local->is_running() && (is_due || tried != local->configuration.upstream)) {
+      tried = local->configuration.upstream;
       model::Upstream upstream = tried.value_or(model::Upstream());
       tried_at = std::chrono::steady_clock::now();
-      co_await try_upstream(*site, std::move(upstream), rewrite);
+      co_await try_upstream(*local, std::move(upstream), rewrite);
     }
     co_await sleep_for(model::Milliseconds(100));
   }
@@ -55,25 +56,26 @@ asio::awaitable<void> keep_trying_upstream(std::shared_ptr<Site> site, RewriteFi
 
 }  // namespace
 
-asio::awaitable<Conninfo> with_accepted_password(Site& site, Conninfo conninfo) {
+asio::awaitable<Conninfo> with_accepted_password(LocalServer& local, Conninfo conninfo) {
   if (!conninfo.contains(kNextPassword)) co_return conninfo;
-  const bool may_replicate = conninfo.contains("user") && conninfo.at("user") == site.postgresql().replication.username;
-  const auto accepted = co_await accepted_password(conninfo, may_replicate, site.tool_deadline());
+  const bool may_replicate =
+      conninfo.contains("user") && conninfo.at("user") == local.postgresql().replication.username;
+  const auto accepted = co_await accepted_password(conninfo, may_replicate, local.tool_deadline());
   if (accepted) conninfo["password"] = *accepted;
   co_return conninfo;
 }
 
-void watch_upstream_password(Site& site, RewriteFiles rewrite) {
-  if (!streams_with_two_passwords(site) || std::exchange(site.configuration.tries_passwords, true)) return;
-  const auto shared = site.shared_from_this();
+void watch_upstream_password(LocalServer& local, RewriteFiles rewrite) {
+  if (!streams_with_two_passwords(local) || std::exchange(local.configuration.tries_passwords, true)) return;
+  const auto shared = local.shared_from_this();
   // It throws only when the instance is closed.
-  asio::co_spawn(site.executor, keep_trying_upstream(shared, rewrite),
+  asio::co_spawn(local.executor, keep_trying_upstream(shared, rewrite),
                  [shared](const std::exception_ptr&) { shared->configuration.tries_passwords = false; });
 }
 
-Conninfo for_wal_receiver(const Site& site, const Conninfo& conninfo) {
+Conninfo for_wal_receiver(const LocalServer& local, const Conninfo& conninfo) {
   const auto next = with_next_password(conninfo);
-  return next && next->at("password") == site.configuration.upstream_takes ? *next : conninfo;
+  return next && next->at("password") == local.configuration.upstream_takes ? *next : conninfo;
 }
 
 }  // namespace matriarch::postgres

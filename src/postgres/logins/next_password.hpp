@@ -3,19 +3,20 @@
 #pragma once
 
 #include "postgres/formats/conninfo.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
 // The conninfo with the password that the server takes, for a program that is about to run. Unchanged where there is
 // one password, or the server takes neither.
-asio::awaitable<Conninfo> with_accepted_password(Site& site, Conninfo conninfo);
+asio::awaitable<Conninfo> with_accepted_password(LocalServer& local, Conninfo conninfo);
 
 // As long as this standby has two passwords, they are tried at its upstream in the background. `rewrite` writes the
 // password file again when the answer changes.
-using RewriteFiles = asio::awaitable<Outcome> (*)(Site&);
-void watch_upstream_password(Site& site, RewriteFiles rewrite);
+using RewriteFiles = asio::awaitable<Outcome> (*)(LocalServer&);
+void watch_upstream_password(LocalServer& local, RewriteFiles rewrite);
 // With the password that the upstream took last. Never waits.
-Conninfo for_wal_receiver(const Site& site, const Conninfo& conninfo);
+Conninfo for_wal_receiver(const LocalServer& local, const Conninfo& conninfo);
 
 }  // namespace matriarch::postgres

@@ -11,6 +11,7 @@
 #include "model/routers.hpp"
 #include "model/senders.hpp"
 #include "postgres/formats/login_error.hpp"
+#include "postgres/local_server.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -179,11 +180,12 @@ Probed judge_census(const Rows& rows, const CensusInputs& inputs) {
 
 }  // namespace
 
-asio::awaitable<Probed> take_census(Site& site, const model::Cluster& cluster, std::chrono::seconds in_role_for) {
+asio::awaitable<Probed> take_census(LocalServer& local, const model::Cluster& cluster,
+                                    std::chrono::seconds in_role_for) {
   // The launcher tries every 5 s, and the publisher may still hold the slot for the primary before.
   constexpr std::chrono::seconds kTimeToConnect{15};
-  const auto rows = co_await site.session.query(census_query(site.version()), site.tool_deadline());
-  if (rows) co_return judge_census(*rows, {*site.settings, cluster, site.board.now(), in_role_for < kTimeToConnect});
+  const auto rows = co_await local.session.query(census_query(local.version()), local.tool_deadline());
+  if (rows) co_return judge_census(*rows, {*local.settings, cluster, local.board.now(), in_role_for < kTimeToConnect});
   Probed probed;
   probed.could_not_ask(kChecksOfCensus, causes_in(rows.error().what));
   co_return probed;

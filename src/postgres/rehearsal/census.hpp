@@ -5,6 +5,7 @@
 #include <array>
 #include <chrono>
 
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/trial.hpp"
 #include "postgres/site.hpp"
 
@@ -15,6 +16,7 @@ inline constexpr std::array kChecksOfCensus{"stranger_confirms", "subscription_u
 
 // It has a query of its own, apart from the spot check: DROP SUBSCRIPTION locks a catalog for as long as its publisher
 // is silent. `in_role_for`: how long this server has been a primary, or a standby.
-asio::awaitable<Probed> take_census(Site& site, const model::Cluster& cluster, std::chrono::seconds in_role_for);
+asio::awaitable<Probed> take_census(LocalServer& local, const model::Cluster& cluster,
+                                    std::chrono::seconds in_role_for);
 
 }  // namespace matriarch::postgres

@@ -6,6 +6,7 @@
 
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/text.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/databases.hpp"
 #include "postgres/rehearsal/logins.hpp"
 
@@ -29,9 +30,9 @@ constexpr const char* kProbe =
 constexpr std::string_view kConfirmations =
     "SELECT count(*) FROM pg_stat_get_wal_senders() WHERE sync_state IN ('sync', 'quorum') AND flush_lsn >= '{}'";
 
-std::string occasion_of(const Site& site, const model::Cluster& cluster) {
-  std::string occasion = site.board.now().sync_names.text;
-  if (site.observed.status) occasion += " " + site.observed.status->configuration_loaded_at;
+std::string occasion_of(const LocalServer& local, const model::Cluster& cluster) {
+  std::string occasion = local.board.now().sync_names.text;
+  if (local.observed.status) occasion += " " + local.observed.status->configuration_loaded_at;
   for (const auto& [name, member] : cluster.members) occasion += " " + name.text;
   return occasion;
 }
@@ -44,9 +45,9 @@ bool could_be_confirmed(const model::PostgresNode& node) {
 }
 
 // In a session of its own, for health checks queue behind the agent's.
-asio::awaitable<QueryResult<Rows>> commit_probe(const Site& site) {
+asio::awaitable<QueryResult<Rows>> commit_probe(const LocalServer& local) {
   const Deadline deadline = deadline_in(kRehearsalPatience);
-  const auto connection = co_await Connection::open(rehearsal_conninfo(site), deadline);
+  const auto connection = co_await Connection::open(rehearsal_conninfo(local), deadline);
   if (!connection) co_return std::unexpected(connection.error());
   co_return co_await (*connection)->query(kProbe, deadline);
 }
@@ -57,8 +58,8 @@ bool CommitWatch::has_seen_one_within(std::chrono::seconds time) const {
   return seen_at_ && std::chrono::steady_clock::now() < *seen_at_ + time;
 }
 
-asio::awaitable<QueryResult<void>> CommitWatch::find_commit(Site& site) {
-  const auto last = co_await site.session.query(kLastCommit, site.tool_deadline());
+asio::awaitable<QueryResult<void>> CommitWatch::find_commit(LocalServer& local) {
+  const auto last = co_await local.session.query(kLastCommit, local.tool_deadline());
   if (!last) co_return std::unexpected(last.error());
   const Row& row = last->at(0);
   const std::uint64_t before = std::exchange(next_id_, to_number<std::uint64_t>(row.at(0).value_or("")).value_or(0));
@@ -68,8 +69,8 @@ asio::awaitable<QueryResult<void>> CommitWatch::find_commit(Site& site) {
     else
       seen_at_.reset();  // perhaps all of them fail
   }
-  if (awaited_ || has_seen_one_within(1h) || !could_be_confirmed(site.board.now())) co_return QueryResult<void>();
-  const auto probed = co_await commit_probe(site);
+  if (awaited_ || has_seen_one_within(1h) || !could_be_confirmed(local.board.now())) co_return QueryResult<void>();
+  const auto probed = co_await commit_probe(local);
   if (!probed) co_return std::unexpected(probed.error());
   awaited_ = model::parse_lsn(probed->at(0).at(0).value_or(""));
   next_id_ = 0;  // or the probe would count once more
@@ -77,12 +78,12 @@ asio::awaitable<QueryResult<void>> CommitWatch::find_commit(Site& site) {
 }
 
 // One that takes longer is found by the next look.
-asio::awaitable<void> CommitWatch::await_confirmation(Site& site) {
+asio::awaitable<void> CommitWatch::await_confirmation(LocalServer& local) {
   const Deadline enough = deadline_in(has_seen_one_within(1h) ? 0ms : 300ms);
   while (awaited_) {
     std::string sql = fmt::format(kConfirmations, model::format_lsn(*awaited_));
-    const auto count = co_await site.session.query(std::move(sql), site.tool_deadline());
-    if (count && to_number<int>(count->at(0).at(0).value_or("")) >= site.board.now().sync_names.num) {
+    const auto count = co_await local.session.query(std::move(sql), local.tool_deadline());
+    if (count && to_number<int>(count->at(0).at(0).value_or("")) >= local.board.now().sync_names.num) {
       awaited_.reset();
       seen_at_ = std::chrono::steady_clock::now();
     }
@@ -91,20 +92,20 @@ asio::awaitable<void> CommitWatch::await_confirmation(Site& site) {
   }
 }
 
-asio::awaitable<Probed> CommitWatch::look(Site& site, const model::Cluster& cluster, bool leads) {
-  const bool may_write = leads && site.board.now().is_primary;
-  if (std::string occasion = may_write ? occasion_of(site, cluster) : ""; occasion != occasion_) {
+asio::awaitable<Probed> CommitWatch::look(LocalServer& local, const model::Cluster& cluster, bool leads) {
+  const bool may_write = leads && local.board.now().is_primary;
+  if (std::string occasion = may_write ? occasion_of(local, cluster) : ""; occasion != occasion_) {
     *this = CommitWatch();
     occasion_ = std::move(occasion);
   }
   Probed probed;
   if (may_write && !awaited_ && !has_seen_one_within(50s)) {
-    const auto found = co_await find_commit(site);
+    const auto found = co_await find_commit(local);
     // A server that is silent, or lets nobody in, is named by other checks.
     if (!found && !found.error().connection_lost)
       probed.fail("commit_fails", "cannot commit: " + causes_in(found.error().what));
   }
-  co_await await_confirmation(site);
+  co_await await_confirmation(local);
   probed.inventory.commit_seen = has_seen_one_within(1h);
   co_return probed;
 }

@@ -6,6 +6,7 @@
 #include <array>
 #include <optional>
 
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/trial.hpp"
 #include "postgres/site.hpp"
 
@@ -16,11 +17,11 @@ inline constexpr std::array kChecksOfCommits{"commit_fails"};
 class CommitWatch {
  public:
   // Gives Inventory::commit_seen. `leads`: it holds the lease, and no other member may write.
-  asio::awaitable<Probed> look(Site& site, const model::Cluster& cluster, bool leads);
+  asio::awaitable<Probed> look(LocalServer& local, const model::Cluster& cluster, bool leads);
 
  private:
-  asio::awaitable<QueryResult<void>> find_commit(Site& site);
-  asio::awaitable<void> await_confirmation(Site& site);
+  asio::awaitable<QueryResult<void>> find_commit(LocalServer& local);
+  asio::awaitable<void> await_confirmation(LocalServer& local);
   bool has_seen_one_within(std::chrono::seconds time) const;
 
   std::string occasion_;

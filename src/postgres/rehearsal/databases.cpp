@@ -10,6 +10,7 @@
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "postgres/health/troubles.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/spot_check.hpp"
 
 namespace matriarch::postgres {
@@ -99,24 +100,25 @@ DatabaseNeeds read_needs(const std::string& database, const Rows& rows, const Da
 }
 
 // Notes why a database could not be entered. What an earlier visit found stays.
-void note_vain_visit(const Site& site, const std::string& database, const QueryError& error, DatabaseNeeds& needs) {
+void note_vain_visit(const LocalServer& local, const std::string& database, const QueryError& error,
+                     DatabaseNeeds& needs) {
   // A locale of the C library that is missing has no code of its own. Each translation names the function.
   const bool lacks_locale = error.sqlstate == "22023" || error.what.contains("setlocale");
   const bool is_kept_out = error.sqlstate.starts_with("28"), was_dropped = error.sqlstate == "3D000";
   const std::string says = fmt::format("cannot look into the database {}: {}", database, causes_in(error.what));
   if (lacks_locale) needs.closed_by = causes_in(error.what);
   if (lacks_locale) needs.times_closed = std::min(needs.times_closed + 1, 2);
-  if (is_kept_out) needs.refused_under = site.board.now().access_stamp;
+  if (is_kept_out) needs.refused_under = local.board.now().access_stamp;
   const bool is_excused = lacks_locale || is_kept_out || was_dropped || error.sqlstate == kTooManyConnections;
   needs.not_seen = {.says = says, .kind = is_excused ? ProbeFinding::Kind::kExcused : ProbeFinding::Kind::kUnknown};
 }
 
-asio::awaitable<QueryResult<Rows>> ask_for_needs(Site& site, Connection& open, std::string database) {
+asio::awaitable<QueryResult<Rows>> ask_for_needs(LocalServer& local, Connection& open, std::string database) {
   const Deadline deadline = deadline_in(model::Milliseconds(3'000));
   std::string sql = std::string(kNeedsOfDatabase) + kTablesToCopy;
   sql += open.server_version() >= 150000 ? kRecordedDefaultCollation : kUnrecordedDefaultCollation;
-  if (database == site.postgresql().database) co_return co_await query_past_conflicts(open, std::move(sql), deadline);
-  Conninfo conninfo = rehearsal_conninfo(site);
+  if (database == local.postgresql().database) co_return co_await query_past_conflicts(open, std::move(sql), deadline);
+  Conninfo conninfo = rehearsal_conninfo(local);
   conninfo["dbname"] = std::move(database);
   const auto connection = co_await Connection::open(std::move(conninfo), deadline);
   if (!connection) co_return std::unexpected(connection.error());
@@ -167,33 +169,33 @@ bool awaits_second_look(const Databases& databases) {
   return std::ranges::any_of(databases, [](const auto& one) { return one.second.times_closed == 1; });
 }
 
-Conninfo rehearsal_conninfo(const Site& site) {
-  Conninfo conninfo = local_conninfo(*site.settings, site.postmaster.file, "");
+Conninfo rehearsal_conninfo(const LocalServer& local) {
+  Conninfo conninfo = local_conninfo(*local.settings, local.postmaster.file, "");
   conninfo["application_name"] = kRehearsalApplication;
   conninfo["options"] = session_options(
-      {.version = site.version(), .statement_timeout = kShortStatement, .is_superuser = true, .only_reads = true});
+      {.version = local.version(), .statement_timeout = kShortStatement, .is_superuser = true, .only_reads = true});
   return conninfo;
 }
 
-asio::awaitable<QueryResult<void>> visit_databases(Site& site, Connection& connection, Databases& databases) {
+asio::awaitable<QueryResult<void>> visit_databases(LocalServer& local, Connection& connection, Databases& databases) {
   const Deadline enough = deadline_in(model::Milliseconds(4'000));
   std::string sql = "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2";  // -2: half dropped
   const auto names = co_await query_past_conflicts(connection, std::move(sql), enough);
   if (!names) co_return std::unexpected(names.error());
   databases = with_what_is_known(*names, databases);
-  const std::vector<std::string> due = databases_in_turn(databases, site.board.now().access_stamp);
+  const std::vector<std::string> due = databases_in_turn(databases, local.board.now().access_stamp);
   for (const std::string& name : due) {
     if (has_passed(enough)) break;
-    const auto rows = co_await ask_for_needs(site, connection, name);
+    const auto rows = co_await ask_for_needs(local, connection, name);
     if (!rows && !connection.usable()) co_return std::unexpected(rows.error());
     DatabaseNeeds& needs = databases[name];
     if (rows)
       needs = read_needs(name, *rows, needs);
     else
-      note_vain_visit(site, name, rows.error(), needs);
+      note_vain_visit(local, name, rows.error(), needs);
     needs.visited_at = std::chrono::steady_clock::now();
   }
-  note_troubles(site, model::Topic::kDatabases, closed_databases(databases, site.board.now().is_primary));
+  note_troubles(local, model::Topic::kDatabases, closed_databases(databases, local.board.now().is_primary));
   co_return QueryResult<void>();
 }
 

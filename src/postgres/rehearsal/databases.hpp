@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/trial.hpp"
 #include "postgres/site.hpp"
 
@@ -37,12 +38,12 @@ using Databases = std::map<std::string, DatabaseNeeds>;
 
 // Updates `databases`. Each visit costs a login, so one call visits the new ones and a few of the others in turn, for
 // some seconds at most.
-asio::awaitable<QueryResult<void>> visit_databases(Site& site, Connection& connection, Databases& databases);
+asio::awaitable<QueryResult<void>> visit_databases(LocalServer& local, Connection& connection, Databases& databases);
 
 // One could not be opened, for the first time.
 bool awaits_second_look(const Databases& databases);
 
 // A new login of the agent, which sees the site's default_transaction_read_only.
-Conninfo rehearsal_conninfo(const Site& site);
+Conninfo rehearsal_conninfo(const LocalServer& local);
 
 }  // namespace matriarch::postgres

@@ -11,6 +11,7 @@
 #include "postgres/formats/control_data.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/health/troubles.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/compared_settings.hpp"
 #include "postgres/rehearsal/logins.hpp"
 #include "system/locales.hpp"
@@ -200,8 +201,8 @@ ProbeFindings judge_read_only(const Rows& databases, const FileSettings& files) 
 }
 
 // The key is the "Mock authentication nonce": initdb draws it, every copy has it, and no client can read it.
-Inventoried learn_fingerprint_key(Site& site, InventoryMemory& memory) {
-  const auto outcome = co_await run_controldata(site);
+Inventoried learn_fingerprint_key(LocalServer& local, InventoryMemory& memory) {
+  const auto outcome = co_await run_controldata(local);
   if (!outcome) co_return std::unexpected(QueryError{.what = outcome.error()});
   memory.fingerprint_key = control_fields(outcome->output)["Mock authentication nonce"];
   if (memory.fingerprint_key.empty())
@@ -210,46 +211,46 @@ Inventoried learn_fingerprint_key(Site& site, InventoryMemory& memory) {
 }
 
 // No view tells that OpenSSL rejects a value. Our own files are tried before they are written.
-asio::awaitable<void> try_altered_tls(Site& site, const FileSettings& files, InventoryMemory& memory) {
+asio::awaitable<void> try_altered_tls(LocalServer& local, const FileSettings& files, InventoryMemory& memory) {
   std::map<std::string, std::string> altered;
   for (const auto& [name, setting] : files) {
     if (setting.is_altered && name.starts_with("ssl")) altered[name] = setting.value;
   }
-  std::string& rejected = site.configuration.rejected_alteration;
+  std::string& rejected = local.configuration.rejected_alteration;
   if (std::exchange(memory.tried_tls, altered) == altered && rejected.empty()) co_return;
   const auto names = altered | std::views::keys | std::ranges::to<std::set>();
-  auto trial = [program = site.program("postgres"), version = site.major_version(), paths = site.paths(), names] {
+  auto trial = [program = local.program("postgres"), version = local.major_version(), paths = local.paths(), names] {
     return names.empty() ? std::string() : try_alterations(program, version, paths, names);
   };
-  const auto reason = co_await on_file_thread(site.files, std::move(trial));
-  if (!reason) site.warn("the TLS settings of ALTER SYSTEM could not be tried: " + reason.error());
+  const auto reason = co_await on_file_thread(local.files, std::move(trial));
+  if (!reason) local.warn("the TLS settings of ALTER SYSTEM could not be tried: " + reason.error());
   rejected = reason && !reason->empty() ? fmt::format("ALTER SYSTEM SET {}: {}", fmt::join(names, ", "), *reason) : "";
 }
 
-Inventoried look_at_settings(Site& site, Connection& connection, InventoryMemory& memory, FileSettings& files,
+Inventoried look_at_settings(LocalServer& local, Connection& connection, InventoryMemory& memory, FileSettings& files,
                              Probed& probed) {
   const auto lines = co_await query_past_conflicts(connection, kLinesOfFiles, deadline_in(kRehearsalPatience));
   if (!lines) co_return std::unexpected(lines.error());
   files = read_file_settings(*lines);
-  co_await try_altered_tls(site, files, memory);
+  co_await try_altered_tls(local, files, memory);
   // A library or locale that is missing here is still needed here.
-  for (const auto& [name, value] : site.configuration.untaken) {
+  for (const auto& [name, value] : local.configuration.untaken) {
     if (value && (name.ends_with("_libraries") || name.starts_with("lc_"))) files[name].value = *value;
   }
   const auto read_only = files.find("default_transaction_read_only");
   const bool is_on = read_only != files.end() && model::parse_server_boolean(read_only->second.value) == true;
-  note_troubles(site, model::Topic::kDefaults,
+  note_troubles(local, model::Topic::kDefaults,
                 {{model::TroubleKind::kReadOnly, is_on ? "its default_transaction_read_only is on" : ""}});
-  if (site.board.now().is_primary) {
+  if (local.board.now().is_primary) {
     const auto defaults = co_await query_past_conflicts(connection, kReadOnlyDefaults, deadline_in(kRehearsalPatience));
     if (!defaults) co_return std::unexpected(defaults.error());
     probed.findings["primary_read_only"] = judge_read_only(*defaults, files);
   }
-  if (memory.fingerprint_key.empty() && (needs_fingerprints(files) || !site.settings->restapi.username.empty())) {
-    const auto learnt = co_await learn_fingerprint_key(site, memory);
+  if (memory.fingerprint_key.empty() && (needs_fingerprints(files) || !local.settings->restapi.username.empty())) {
+    const auto learnt = co_await learn_fingerprint_key(local, memory);
     if (!learnt) co_return learnt;
   }
-  probed.inventory.settings = compared_settings(files, *site.settings, memory.fingerprint_key);
+  probed.inventory.settings = compared_settings(files, *local.settings, memory.fingerprint_key);
   co_return QueryResult<void>();
 }
 
@@ -275,11 +276,12 @@ void note_databases(const Databases& databases, Probed& probed) {
   probed.inventory.collations = std::move(versions);
 }
 
-Probed without_login(const Site& site, const QueryError& error, bool is_retry) {
-  const FailedLogin login{site.postgresql().superuser.username, "its own server", "superuser", error, is_retry};
+Probed without_login(const LocalServer& local, const QueryError& error, bool is_retry) {
+  const FailedLogin login{local.postgresql().superuser.username, "its own server", "superuser", error, is_retry};
   Probed probed{.wants_retry = login.may_pass()};
   ProbeFinding finding = finding_of(login);
-  const bool is_named_already = !site.session.refusal_of_new_login().empty() && !site.of_configuration.refused.empty();
+  const bool is_named_already =
+      !local.session.refusal_of_new_login().empty() && !local.of_configuration.refused.empty();
   if (is_named_already) finding.kind = ProbeFinding::Kind::kExcused;
   probed.findings["agent_login"].push_back(std::move(finding));
   note_not_seen(kChecksBehindLogin, {.says = "gets no new session", .kind = ProbeFinding::Kind::kExcused}, probed);
@@ -294,16 +296,16 @@ std::string query_for_libraries(const Connection& connection, const std::map<std
   return libraries_query(connection, files, {});
 }
 
-asio::awaitable<Probed> take_inventory(Site& site, std::shared_ptr<InventoryMemory> memory, bool is_retry) {
-  const auto connection = co_await Connection::open(rehearsal_conninfo(site), deadline_in(kRehearsalPatience));
-  if (!connection) co_return without_login(site, connection.error(), is_retry);
+asio::awaitable<Probed> take_inventory(LocalServer& local, std::shared_ptr<InventoryMemory> memory, bool is_retry) {
+  const auto connection = co_await Connection::open(rehearsal_conninfo(local), deadline_in(kRehearsalPatience));
+  if (!connection) co_return without_login(local, connection.error(), is_retry);
   Probed probed;
   FileSettings files;
   std::span<const char* const> left = kChecksBehindLogin;
-  auto done = co_await look_at_settings(site, **connection, *memory, files, probed);
+  auto done = co_await look_at_settings(local, **connection, *memory, files, probed);
   if (done) {
     left = kChecksOfDatabases;
-    done = co_await visit_databases(site, **connection, memory->databases);
+    done = co_await visit_databases(local, **connection, memory->databases);
   }
   if (done) {
     note_databases(memory->databases, probed);
@@ -311,7 +313,7 @@ asio::awaitable<Probed> take_inventory(Site& site, std::shared_ptr<InventoryMemo
     done = co_await look_for_libraries(**connection, files, memory->databases, probed);
   }
   if (done) done = co_await list_locales(**connection, files, memory->databases, probed);
-  if (!done && is_conflict(done.error()) && !is_retry) co_return co_await take_inventory(site, memory, true);
+  if (!done && is_conflict(done.error()) && !is_retry) co_return co_await take_inventory(local, memory, true);
   if (!done) {
     note_not_seen(
         left, {.says = "could not ask its server: " + done.error().what, .kind = ProbeFinding::Kind::kUnknown}, probed);

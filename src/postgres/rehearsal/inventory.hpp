@@ -3,6 +3,7 @@
 
 #include <array>
 
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/databases.hpp"
 
 namespace matriarch::postgres {
@@ -23,6 +24,6 @@ struct InventoryMemory {
 std::string query_for_libraries(const Connection& connection, const std::map<std::string, std::string>& parameters);
 
 // REQUIRES: one at a time for each `memory`.
-asio::awaitable<Probed> take_inventory(Site& site, std::shared_ptr<InventoryMemory> memory, bool is_retry);
+asio::awaitable<Probed> take_inventory(LocalServer& local, std::shared_ptr<InventoryMemory> memory, bool is_retry);
 
 }  // namespace matriarch::postgres

@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "postgres/health/complaint.hpp"
+#include "postgres/local_server.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -30,10 +31,10 @@ ProbeFindings losses_in(const system::LogTally& tally) {
 
 }  // namespace
 
-asio::awaitable<ProbeFindings> look_for_log_losses(Site& site) {
-  if (co_await resume_server_log(site)) co_return ProbeFindings();  // the tally is still that of the last one
-  auto look = [log = site.server_log.log] { return log.tally().transform(losses_in).value_or(ProbeFindings()); };
-  co_return co_await on_file_thread(site.files, std::move(look));
+asio::awaitable<ProbeFindings> look_for_log_losses(LocalServer& local) {
+  if (co_await resume_server_log(local)) co_return ProbeFindings();  // the tally is still that of the last one
+  auto look = [log = local.server_log.log] { return log.tally().transform(losses_in).value_or(ProbeFindings()); };
+  co_return co_await on_file_thread(local.files, std::move(look));
 }
 
 }  // namespace matriarch::postgres

@@ -6,6 +6,7 @@
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/recovery_settings.hpp"
 #include "postgres/formats/session_options.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/spot_check.hpp"
 #include "postgres/repair/source_server.hpp"
 
@@ -67,9 +68,9 @@ asio::awaitable<QueryResult<Rows>> log_in_and_run(Conninfo conninfo, std::string
   co_return co_await query_past_conflicts(**connection, std::move(statement), deadline);
 }
 
-Conninfo as_wal_receiver(const Site& site, Conninfo address, bool is_remote) {
+Conninfo as_wal_receiver(const LocalServer& local, Conninfo address, bool is_remote) {
   const model::Upstream upstream{.host = address["host"], .port = address["port"], .remote = is_remote};
-  Conninfo conninfo = upstream_conninfo(*site.settings, upstream, site.major_version());
+  Conninfo conninfo = upstream_conninfo(*local.settings, upstream, local.major_version());
   conninfo["replication"] = "1";
   conninfo["dbname"] = "replication";  // what a password file is searched for
   return conninfo;
@@ -131,16 +132,16 @@ std::vector<LoginTarget> login_targets(const model::Settings& settings, const mo
   return targets;
 }
 
-asio::awaitable<Probed> rehearse_logins(Site& site, LoginTarget target, bool is_retry) {
+asio::awaitable<Probed> rehearse_logins(LocalServer& local, LoginTarget target, bool is_retry) {
   Probed probed;
   const std::string where = target.source.name.text;
-  const std::string replicator = site.postgresql().replication.username, rewinder = rewind_user(site).username;
-  Conninfo as_rewind = source_conninfo(*site.settings, target.source, rewind_user(site)).value_or(Conninfo());
+  const std::string replicator = local.postgresql().replication.username, rewinder = rewind_user(local).username;
+  Conninfo as_rewind = source_conninfo(*local.settings, target.source, rewind_user(local)).value_or(Conninfo());
   if (as_rewind.empty()) {
     probed.fail("replication_login", "cannot read the connect_address of " + where);
     co_return probed;
   }
-  Conninfo as_receiver = as_wal_receiver(site, as_rewind, target.source.remote);
+  Conninfo as_receiver = as_wal_receiver(local, as_rewind, target.source.remote);
   const auto identity = co_await log_in_and_run(std::move(as_receiver), "IDENTIFY_SYSTEM");
   if (!identity) note_failed_login({replicator, where, "replication", identity.error(), is_retry}, target, probed);
   if (identity && target.has_other_pg_hba)
@@ -151,7 +152,7 @@ asio::awaitable<Probed> rehearse_logins(Site& site, LoginTarget target, bool is_
         {.says = "does not reach " + where, .kind = ProbeFinding::Kind::kExcused, .if_serving = where});
     co_return probed;
   }
-  as_rewind["options"] = session_options({.version = site.version(), .statement_timeout = kShortStatement});
+  as_rewind["options"] = session_options({.version = local.version(), .statement_timeout = kShortStatement});
   const auto read = co_await log_in_and_run(std::move(as_rewind), kWhatRewindRuns);
   if (!read) {
     note_failed_login({rewinder, where, "rewind", read.error(), is_retry}, target, probed);

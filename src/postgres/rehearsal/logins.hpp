@@ -3,6 +3,7 @@
 
 #include <array>
 
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/trial.hpp"
 #include "postgres/site.hpp"
 
@@ -22,7 +23,7 @@ std::vector<LoginTarget> login_targets(const model::Settings& settings, const mo
                                        bool can_be_rewound);
 
 // `is_retry`: the last attempt wanted one. To get no answer once is no failure yet.
-asio::awaitable<Probed> rehearse_logins(Site& site, LoginTarget target, bool is_retry);
+asio::awaitable<Probed> rehearse_logins(LocalServer& local, LoginTarget target, bool is_retry);
 
 struct FailedLogin {
   std::string user, where;  // "n2", "its own server"

@@ -12,6 +12,7 @@
 #include "postgres/formats/login_error.hpp"
 #include "postgres/health/crashes.hpp"
 #include "postgres/lifecycle/blockers.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/process/watching.hpp"
 #include "postgres/rehearsal/census.hpp"
 #include "postgres/rehearsal/commits.hpp"
@@ -67,14 +68,14 @@ Probed without_spot_check(const QueryError& error) {
 
 class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
  public:
-  Schedule(std::shared_ptr<Site> site, const ports::Board& board) : site_(std::move(site)), board_(board) {}
+  Schedule(std::shared_ptr<LocalServer> local, const ports::Board& board) : local_(std::move(local)), board_(board) {}
 
   void follow_board() {
     const auto snapshot = board_.latest();
     if (snapshot && snapshot->seen.store.cluster) cluster_ = snapshot->seen.store.cluster;
-    if (std::exchange(settings_, site_->settings) != site_->settings) ++round_;
-    const auto& status = site_->observed.status;
-    std::string situation = fmt::format("{} {} {} {}", round_, serves(), site_->board.now().is_primary,
+    if (std::exchange(settings_, local_->settings) != local_->settings) ++round_;
+    const auto& status = local_->observed.status;
+    std::string situation = fmt::format("{} {} {} {}", round_, serves(), local_->board.now().is_primary,
                                         status ? status->configuration_loaded_at : "");
     for (const LoginTarget& target : targets()) situation += target.source.name.text + target.stamp;
     if (std::exchange(situation_, situation) != situation) stirred_.notify_all();
@@ -85,8 +86,8 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
 
   static asio::awaitable<void> run(std::shared_ptr<Schedule> self) {
     auto on_change = [schedule = self.get()] { schedule->hasten(kChangesSettle); };
-    const Watching locales = co_await watch_file(self->site_->files, kLocales, std::move(on_change));
-    for (std::uint64_t seen = 0; !self->site_->closed;) {
+    const Watching locales = co_await watch_file(self->local_->files, kLocales, std::move(on_change));
+    for (std::uint64_t seen = 0; !self->local_->closed;) {
       const bool is_stirred = co_await self->stirred_.wait_beyond(seen, self->next_round_);
       if (is_stirred) co_await self->asked_.wait_beyond(self->answered_, deadline_in(kChangesSettle));
       if (has_passed(self->next_round_)) {
@@ -124,33 +125,33 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
   }
 
   bool serves() const {
-    return !site_->closed && site_->is_running() && site_->board.now().state == model::PostgresState::kRunning &&
-           site_->observed.status;
+    return !local_->closed && local_->is_running() && local_->board.now().state == model::PostgresState::kRunning &&
+           local_->observed.status;
   }
-  bool looks_at_routers() const { return has_routers(*site_->settings); }
+  bool looks_at_routers() const { return has_routers(*local_->settings); }
   bool holds_lease() const {
     const model::LeaseState lease = board_.lease();
     return lease.armed && lease.holds(boot_now());
   }
   std::vector<LoginTarget> targets() const {
-    return login_targets(*site_->settings, *cluster_, trials_->seen.can_be_rewound);
+    return login_targets(*local_->settings, *cluster_, trials_->seen.can_be_rewound);
   }
 
   asio::awaitable<void> spot_check() {
-    if (!serves() || trials_->postmaster != site_->postmaster.process) trials_ = std::make_shared<Trials>();
+    if (!serves() || trials_->postmaster != local_->postmaster.process) trials_ = std::make_shared<Trials>();
     if (!serves()) co_return;
     Trials& trials = *trials_;
-    trials.postmaster = site_->postmaster.process;
-    if (std::exchange(trials.is_primary, site_->board.now().is_primary) != site_->board.now().is_primary)
+    trials.postmaster = local_->postmaster.process;
+    if (std::exchange(trials.is_primary, local_->board.now().is_primary) != local_->board.now().is_primary)
       trials.in_role_since = steady_now();
     const auto in_role_for = std::chrono::duration_cast<std::chrono::seconds>(steady_now() - trials.in_role_since);
     const auto cluster = cluster_;
     spot_checked_at_ = steady_now();
     trials.spot_check.begin({}, steady_now());
-    const auto seen = co_await spot_check_server(*site_, *cluster, in_role_for);
+    const auto seen = co_await spot_check_server(*local_, *cluster, in_role_for);
     if (seen) trials.seen = *seen;
     Probed probed = seen ? seen->probed : without_spot_check(seen.error());
-    ProbeFindings of_address = co_await look_for_virtual_ip(*site_, holds_lease());
+    ProbeFindings of_address = co_await look_for_virtual_ip(*local_, holds_lease());
     if (virtual_ip_waits_)
       of_address.push_back({.says = "has a change of the virtual IP (matriarch.vip) in its file that is not in force"});
     probed.findings["virtual_ip"] = std::move(of_address);
@@ -158,29 +159,29 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     for (const std::string& mistake : mistakes_in_file_)
       of_file.push_back({.says = "would not start again: " + mistake});
     ProbeFindings& of_secrets = probed.findings["placeholder_secret"] = {};
-    if (const std::string keys = model::keys_with_placeholders(*site_->settings); !keys.empty())
+    if (const std::string keys = model::keys_with_placeholders(*local_->settings); !keys.empty())
       of_secrets.push_back({.says = "has the placeholder of a sample in " + keys});
     if (seen) {
-      Probed of_files = co_await look_at_server_files(*site_, seen->tls);
+      Probed of_files = co_await look_at_server_files(*local_, seen->tls);
       probed.findings.merge(of_files.findings);
     }
-    ProbeFindings of_scripts = co_await look_for_scripts(*site_);
+    ProbeFindings of_scripts = co_await look_for_scripts(*local_);
     probed.findings["script_missing"] = std::move(of_scripts);
-    ProbeFindings of_program = co_await look_for_newer_program(*site_);
+    ProbeFindings of_program = co_await look_for_newer_program(*local_);
     probed.findings["old_program"] = std::move(of_program);
-    ProbeFindings of_log = co_await look_for_log_losses(*site_);
+    ProbeFindings of_log = co_await look_for_log_losses(*local_);
     probed.findings["log_lines_dropped"] = std::move(of_log);
-    if (std::string says = repeated_crashes(*site_); !says.empty()) probed.fail("repeated_crashes", std::move(says));
-    probed.inventory.virtual_ip = site_->settings->vip.address;
+    if (std::string says = repeated_crashes(*local_); !says.empty()) probed.fail("repeated_crashes", std::move(says));
+    probed.inventory.virtual_ip = local_->settings->vip.address;
     trials.spot_check.end(std::move(probed), steady_now());
     if (seen) publish(seen->access_stamp);
-    if (seen) co_await end_overlong_reports(*site_);
-    if (seen) co_await trials.absent_readers.free_vacuum(*site_);
+    if (seen) co_await end_overlong_reports(*local_);
+    if (seen) co_await trials.absent_readers.free_vacuum(*local_);
     trials.census.begin({}, steady_now());
     std::optional<Probed> counted;
-    if (seen) counted = co_await take_census(*site_, *cluster, in_role_for);
+    if (seen) counted = co_await take_census(*local_, *cluster, in_role_for);
     const auto load = counted ? counted->inventory.census.value_or(model::Census()).load : std::nullopt;
-    site_->board.change([&](model::PostgresNode& node) { node.load = load; });
+    local_->board.change([&](model::PostgresNode& node) { node.load = load; });
     trials.census.end(std::move(counted), steady_now());
     // Also without a spot check, which a lock on a catalog keeps from its work.
     trials.sessions.begin({}, steady_now());
@@ -192,11 +193,11 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
 
   // A calm server is asked nothing more.
   asio::awaitable<Probed> look_at_sessions(std::optional<model::ServerLoad> load) {
-    const model::DynamicSettings& dynamic = site_->settings->dynamic;
+    const model::DynamicSettings& dynamic = local_->settings->dynamic;
     const SessionPatience patience{dynamic.lock_queue_after, dynamic.old_transaction_after};
     Probed probed;
     if (load && !may_have_findings(*load, patience)) co_return probed;
-    auto seen = co_await read_sessions(*site_, Sessions::kBusy);
+    auto seen = co_await read_sessions(*local_, Sessions::kBusy);
     if (seen) co_return judge_sessions(std::move(*seen), patience);
     probed.could_not_ask(kChecksOfSessions, causes_in(seen.error().what));
     co_return probed;
@@ -204,17 +205,17 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
 
   asio::awaitable<void> look_at_writes(Trials& trials, const model::Cluster& cluster) {
     trials.ids.begin({}, steady_now());
-    Probed of_ids = co_await look_at_transaction_ids(*site_);
+    Probed of_ids = co_await look_at_transaction_ids(*local_);
     trials.ids.end(std::move(of_ids), steady_now());
     trials.commits.begin({}, steady_now());
-    Probed of_commits = co_await trials.commit_watch.look(*site_, cluster, board_.lease().holds(boot_now()));
+    Probed of_commits = co_await trials.commit_watch.look(*local_, cluster, board_.lease().holds(boot_now()));
     trials.commits.end(std::move(of_commits), steady_now());
   }
 
   void publish(const std::string& access_stamp) {
-    if (site_->board.now().access_stamp == access_stamp) return;
-    site_->board.change([&](model::PostgresNode& node) { node.access_stamp = access_stamp; });
-    site_->board.tell("access changed");
+    if (local_->board.now().access_stamp == access_stamp) return;
+    local_->board.change([&](model::PostgresNode& node) { node.access_stamp = access_stamp; });
+    local_->board.tell("access changed");
   }
 
   void begin_what_is_due() {
@@ -223,19 +224,20 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     const std::string own = fmt::format("{} {} {} ", round_, trials.is_primary, trials.seen.access_stamp);
     if (const std::string occasion = own + trials.seen.inventory_stamp;
         trials.inventory.is_due(occasion, steady_now())) {
-      begin({trials_, &trials.inventory}, occasion, take_inventory(*site_, trials.memory, trials.inventory.is_retry()));
+      begin({trials_, &trials.inventory}, occasion,
+            take_inventory(*local_, trials.memory, trials.inventory.is_retry()));
     }
     // Nothing tells when a router changes: it is asked with a spot check, at most once a second.
     const auto second = std::chrono::floor<std::chrono::seconds>(spot_checked_at_.time_since_epoch()).count();
     if ((looks_at_routers() || trials.is_primary) && trials.routers.is_due(own + std::to_string(second), steady_now()))
       begin({trials_, &trials.routers}, own + std::to_string(second),
-            look_at_routers(*site_, cluster_, trials.is_primary));
+            look_at_routers(*local_, cluster_, trials.is_primary));
     auto before = std::exchange(trials.logins, {});
     for (const LoginTarget& target : targets()) {
       const auto& known = before[target.source.name];
       const auto trial = trials.logins[target.source.name] = known ? known : std::make_shared<Trial>();
       if (trial->is_due(own + target.stamp, steady_now()))
-        begin(trial, own + target.stamp, rehearse_logins(*site_, target, trial->is_retry()));
+        begin(trial, own + target.stamp, rehearse_logins(*local_, target, trial->is_retry()));
     }
   }
 
@@ -243,7 +245,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
   void begin(const std::shared_ptr<Trial>& trial, std::string occasion, asio::awaitable<Probed> work) {
     trial->begin(std::move(occasion), steady_now());
     asio::co_spawn(
-        site_->executor, std::move(work),
+        local_->executor, std::move(work),
         [self = shared_from_this(), trial](const std::exception_ptr& thrown, Probed probed) {
           trial->end(thrown ? std::nullopt : std::optional(std::move(probed)), steady_now());
           if (trial.get() == &self->trials_->inventory && awaits_second_look(self->trials_->memory->databases))
@@ -270,7 +272,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     return report.document();
   }
 
-  std::shared_ptr<Site> site_;
+  std::shared_ptr<LocalServer> local_;
   const ports::Board& board_;
   std::shared_ptr<const model::Cluster> cluster_ = std::make_shared<model::Cluster>();  // as last seen
   std::shared_ptr<const model::Settings> settings_;
@@ -285,8 +287,8 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
 };
 
 Rehearsal::Rehearsal(const Instance& instance, const ports::Board& board)
-    : schedule_(std::make_shared<Schedule>(instance.site_, board)) {
-  asio::co_spawn(instance.site_->executor, Schedule::run(schedule_), asio::detached);
+    : schedule_(std::make_shared<Schedule>(instance.local_, board)) {
+  asio::co_spawn(instance.local_->executor, Schedule::run(schedule_), asio::detached);
 }
 
 void Rehearsal::follow_board() {

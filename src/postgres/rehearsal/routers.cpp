@@ -9,6 +9,7 @@
 #include "model/import_route.hpp"
 #include "model/router_access.hpp"
 #include "model/secrets.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/logins/hba_in_force.hpp"
 #include "postgres/rehearsal/router_looks.hpp"
 
@@ -120,12 +121,13 @@ bool has_routers(const model::Settings& settings) {
   return !settings.pgbouncer.hosts.empty() || !model::routers_in(settings.dynamic.document).empty();
 }
 
-asio::awaitable<Probed> look_at_routers(Site& site, std::shared_ptr<const model::Cluster> cluster, bool is_primary) {
-  const auto settings = site.settings;
+asio::awaitable<Probed> look_at_routers(LocalServer& local, std::shared_ptr<const model::Cluster> cluster,
+                                        bool is_primary) {
+  const auto settings = local.settings;
   Probed probed;
-  const std::string access_stamp = site.board.now().access_stamp;
-  const auto server = co_await read_server_hba(site);
-  const auto rules = model::parse_hba(server ? server->lines : model::HbaLines(), site.version());
+  const std::string access_stamp = local.board.now().access_stamp;
+  const auto server = co_await read_server_hba(local);
+  const auto rules = model::parse_hba(server ? server->lines : model::HbaLines(), local.version());
   if (is_primary && server && server->doubt.empty())
     probed.inventory.proxy_hba =
         model::ProxyHba{access_stamp, model::lines_for_proxy(rules, users_of_members(settings->postgresql))};

@@ -5,6 +5,7 @@
 #include <array>
 #include <memory>
 
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/trial.hpp"
 #include "postgres/site.hpp"
 
@@ -19,6 +20,7 @@ bool has_routers(const model::Settings& settings);
 // Each member judges its own pg_hba, for it may lead next. The primary also asks the routers, all at once: a silent one
 // holds up no other. Its inventory has their ports as `ways_in`, and what a proxy can follow of its pg_hba.
 // `generate haproxy` reads the latter, so the primary provides it without any listed router too.
-asio::awaitable<Probed> look_at_routers(Site& site, std::shared_ptr<const model::Cluster> cluster, bool is_primary);
+asio::awaitable<Probed> look_at_routers(LocalServer& local, std::shared_ptr<const model::Cluster> cluster,
+                                        bool is_primary);
 
 }  // namespace matriarch::postgres

@@ -12,6 +12,7 @@
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/version.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/held_wal.hpp"
 #include "postgres/repair/source_server.hpp"
 #include "system/find_program.hpp"
@@ -63,13 +64,13 @@ FROM pg_stat_get_archiver(),
    WHERE f LIKE '%.ready'
      AND current_setting('archive_mode') IN ('always', CASE WHEN NOT pg_is_in_recovery() THEN 'on' END)) ready)";
 
-std::string spot_check_query(const Site& site) {
+std::string spot_check_query(const LocalServer& local) {
   const auto escaped = [](const model::Credentials& user) { return boost::replace_all_copy(user.username, "'", "''"); };
-  return fmt::format(fmt::runtime(kSpotCheckQuery), fmt::arg("replication", escaped(site.postgresql().replication)),
-                     fmt::arg("rewind", escaped(rewind_user(site))), fmt::arg("ours", kRehearsalApplication));
+  return fmt::format(fmt::runtime(kSpotCheckQuery), fmt::arg("replication", escaped(local.postgresql().replication)),
+                     fmt::arg("rewind", escaped(rewind_user(local))), fmt::arg("ours", kRehearsalApplication));
 }
 
-SpotCheck read_spot_check(const Row& row, const Site& site, const model::Cluster& cluster,
+SpotCheck read_spot_check(const Row& row, const LocalServer& local, const model::Cluster& cluster,
                           std::chrono::seconds in_role_for) {
   const auto text = [&](SpotColumn column) { return row.at(static_cast<std::size_t>(column)).value_or(""); };
   const auto number = [&](SpotColumn column) { return to_number<std::uint64_t>(text(column)).value_or(0); };
@@ -88,17 +89,17 @@ SpotCheck read_spot_check(const Row& row, const Site& site, const model::Cluster
       .since_last_success = std::chrono::seconds(number(SpotColumn::kSinceSuccess)),
       .is_failing = text(SpotColumn::kArchiverFails) == "t",
       .has_command = text(SpotColumn::kHasCommand) == "t"};
-  const model::PostgresNode& node = site.board.now();
+  const model::PostgresNode& node = local.board.now();
   const bool is_named_already = node.is_primary && queue.is_failing && !node.archive.trouble.empty();
   if (!is_named_already) probed.findings["archive_behind"] = judge_archiver(queue);
-  const Status status = site.observed.status.value_or(Status{});
-  const auto* published = cluster.is_led_by(site.settings->name) ? nullptr : &cluster.status;
+  const Status status = local.observed.status.value_or(Status{});
+  const auto* published = cluster.is_led_by(local.settings->name) ? nullptr : &cluster.status;
   probed.findings["slot_holds_wal"] =
       slots_holding_wal(status, number(SpotColumn::kUsualWal), published,
-                        static_cast<std::uint64_t>(site.settings->dynamic.slot_wal_budget));
-  if (const std::string& warning = site.board.now().health_warning; !warning.empty())
+                        static_cast<std::uint64_t>(local.settings->dynamic.slot_wal_budget));
+  if (const std::string& warning = local.board.now().health_warning; !warning.empty())
     probed.fail("health_command", warning);
-  probed.findings["slot_lost"] = lost_slots(status, site.settings->dynamic.slots);
+  probed.findings["slot_lost"] = lost_slots(status, local.settings->dynamic.slots);
   return spot_check;
 }
 
@@ -160,25 +161,25 @@ bool look_at_tls(const TlsInUse& tls, const std::filesystem::path& data, Probed&
 
 }  // namespace
 
-asio::awaitable<QueryResult<SpotCheck>> spot_check_server(Site& site, const model::Cluster& cluster,
+asio::awaitable<QueryResult<SpotCheck>> spot_check_server(LocalServer& local, const model::Cluster& cluster,
                                                           std::chrono::seconds in_role_for) {
-  const auto rows = co_await site.session.query(spot_check_query(site), site.tool_deadline());
+  const auto rows = co_await local.session.query(spot_check_query(local), local.tool_deadline());
   if (!rows) co_return std::unexpected(rows.error());
-  co_return read_spot_check(rows->at(0), site, cluster, in_role_for);
+  co_return read_spot_check(rows->at(0), local, cluster, in_role_for);
 }
 
-asio::awaitable<ProbeFindings> look_for_virtual_ip(Site& site, bool leads) {
-  if (site.settings->vip.address.empty()) co_return ProbeFindings();
-  auto look = [vip = site.settings->vip, leads] { return virtual_ip_trouble(vip, leads); };
-  co_return co_await on_file_thread(site.files, std::move(look));  // it may wait for a lock of the kernel
+asio::awaitable<ProbeFindings> look_for_virtual_ip(LocalServer& local, bool leads) {
+  if (local.settings->vip.address.empty()) co_return ProbeFindings();
+  auto look = [vip = local.settings->vip, leads] { return virtual_ip_trouble(vip, leads); };
+  co_return co_await on_file_thread(local.files, std::move(look));  // it may wait for a lock of the kernel
 }
 
-asio::awaitable<ProbeFindings> look_for_scripts(Site& site) {
-  auto commands = site.postgresql().callbacks;
-  commands["pre_promote"] = site.postgresql().pre_promote;
-  commands["before_stop"] = site.postgresql().before_stop;
-  commands["fence_command"] = site.settings->fence_command;
-  for (const auto& method : site.postgresql().create_replica_methods) {
+asio::awaitable<ProbeFindings> look_for_scripts(LocalServer& local) {
+  auto commands = local.postgresql().callbacks;
+  commands["pre_promote"] = local.postgresql().pre_promote;
+  commands["before_stop"] = local.postgresql().before_stop;
+  commands["fence_command"] = local.settings->fence_command;
+  for (const auto& method : local.postgresql().create_replica_methods) {
     if (method.name != "basebackup") commands["replica method " + method.name] = method.command;
   }
   std::erase_if(commands, [](const auto& one) { return one.second.empty(); });
@@ -192,30 +193,30 @@ asio::awaitable<ProbeFindings> look_for_scripts(Site& site) {
     }
     return findings;
   };
-  co_return co_await on_file_thread(site.files, std::move(look));
+  co_return co_await on_file_thread(local.files, std::move(look));
 }
 
-asio::awaitable<ProbeFindings> look_for_newer_program(Site& site) {
+asio::awaitable<ProbeFindings> look_for_newer_program(LocalServer& local) {
   std::error_code has_ended;
   const auto running = std::filesystem::read_symlink(
-      fmt::format("/proc/{}/exe", site.postmaster.process.value_or(ProcessId()).pid), has_ended);
+      fmt::format("/proc/{}/exe", local.postmaster.process.value_or(ProcessId()).pid), has_ended);
   if (!running.native().ends_with(" (deleted)")) co_return ProbeFindings();
   std::vector<std::string> arguments{"--version"}, environment;
   const auto said =
-      co_await run_tool(site, "postgres", std::move(arguments), std::move(environment), site.tool_deadline());
+      co_await run_tool(local, "postgres", std::move(arguments), std::move(environment), local.tool_deadline());
   const int installed = said ? parse_version_output(said->output).value_or(0) : 0;
   const auto text_of = [](int version) { return fmt::format("{}.{}", version / 10000, version % 10000); };
   ProbeFinding finding{.says = "runs a PostgreSQL whose program has been replaced since its start"};
-  if (installed > site.version() && installed / 10000 == site.version() / 10000) {
-    finding.says = fmt::format("runs PostgreSQL {}, and {} is installed", text_of(site.version()), text_of(installed));
+  if (installed > local.version() && installed / 10000 == local.version() / 10000) {
+    finding.says = fmt::format("runs PostgreSQL {}, and {} is installed", text_of(local.version()), text_of(installed));
     finding.next = model::NextStep::command("{matriarch} upgrade-minor {cluster} --to " + text_of(installed));
   }
   co_return ProbeFindings(1, finding);
 }
 
-asio::awaitable<Probed> look_at_server_files(Site& site, TlsInUse tls) {
-  const bool writes_hba = !site.postgresql().pg_hba.empty();
-  auto look = [tls = std::move(tls), paths = site.paths(), writes_hba] {
+asio::awaitable<Probed> look_at_server_files(LocalServer& local, TlsInUse tls) {
+  const bool writes_hba = !local.postgresql().pg_hba.empty();
+  auto look = [tls = std::move(tls), paths = local.paths(), writes_hba] {
     Probed probed;
     const bool is_renewed = look_at_tls(tls, paths.data_directory, probed);
     ProbeFindings& edited = probed.findings["hba_edited"];
@@ -223,10 +224,10 @@ asio::awaitable<Probed> look_at_server_files(Site& site, TlsInUse tls) {
       edited.push_back({.says = "has a pg_hba.conf that was edited by hand, so `hba list` does not show its rules"});
     return std::pair(probed, is_renewed);
   };
-  const auto [probed, is_renewed] = co_await on_file_thread(site.files, std::move(look));
+  const auto [probed, is_renewed] = co_await on_file_thread(local.files, std::move(look));
   if (is_renewed) {
-    const Outcome sent = send_reload(site);
-    sent ? site.info("PostgreSQL reloads: its certificate was renewed") : site.warn(sent.error().what);
+    const Outcome sent = send_reload(local);
+    sent ? local.info("PostgreSQL reloads: its certificate was renewed") : local.warn(sent.error().what);
   }
   co_return probed;
 }

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <string>
 
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/trial.hpp"
 #include "postgres/site.hpp"
 
@@ -32,20 +33,20 @@ struct SpotCheck {
 };
 
 // `in_role_for`: how long this server has had its role. No WAL file counts as having waited for the archiver longer.
-asio::awaitable<QueryResult<SpotCheck>> spot_check_server(Site& site, const model::Cluster& cluster,
+asio::awaitable<QueryResult<SpotCheck>> spot_check_server(LocalServer& local, const model::Cluster& cluster,
                                                           std::chrono::seconds in_role_for);
 
 // Whether the virtual IP is here if this member leads, or could be set if not.
-asio::awaitable<ProbeFindings> look_for_virtual_ip(Site& site, bool leads);
+asio::awaitable<ProbeFindings> look_for_virtual_ip(LocalServer& local, bool leads);
 
 // Whether the site's own programs, which a failover would run, could be started.
-asio::awaitable<ProbeFindings> look_for_scripts(Site& site);
+asio::awaitable<ProbeFindings> look_for_scripts(LocalServer& local);
 
 // Whether the server was started from a program that has been replaced since.
-asio::awaitable<ProbeFindings> look_for_newer_program(Site& site);
+asio::awaitable<ProbeFindings> look_for_newer_program(LocalServer& local);
 
 // Looks at the files that people change by hand, and of which a running server says nothing: its certificate, its key
 // and pg_hba.conf. Gives the findings of `tls_file_unusable` and `hba_edited`, and has a renewed certificate loaded.
-asio::awaitable<Probed> look_at_server_files(Site& site, TlsInUse tls);
+asio::awaitable<Probed> look_at_server_files(LocalServer& local, TlsInUse tls);
 
 }  // namespace matriarch::postgres

@@ -7,6 +7,7 @@
 
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/text.hpp"
+#include "postgres/local_server.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -90,26 +91,26 @@ void judge_age(const IdAge& ids, bool of_multixacts, const Row& holder, int vers
 
 }  // namespace
 
-asio::awaitable<Probed> look_at_transaction_ids(Site& site) {
+asio::awaitable<Probed> look_at_transaction_ids(LocalServer& local) {
   Probed probed;
-  const auto ages = co_await site.session.query(kAges, site.tool_deadline());
+  const auto ages = co_await local.session.query(kAges, local.tool_deadline());
   if (!ages) {
     probed.could_not_ask(kChecksOfIds, causes_in(ages.error().what));
     co_return probed;
   }
   const IdAge transactions = age_in(ages->at(0)), multixacts = age_in(ages->at(1));
-  site.board.change([&](model::PostgresNode& node) { node.id_ages = {transactions.age, multixacts.age}; });
-  if (site.board.now().is_primary && site.version() < 190000) {
-    const auto files = co_await site.session.query(kFilesOfMembers, site.tool_deadline());
+  local.board.change([&](model::PostgresNode& node) { node.id_ages = {transactions.age, multixacts.age}; });
+  if (local.board.now().is_primary && local.version() < 190000) {
+    const auto files = co_await local.session.query(kFilesOfMembers, local.tool_deadline());
     if (files)
       judge_members(to_number<std::int64_t>(files->at(0).at(0).value_or("")).value_or(0), probed);
     else
       probed.could_not_ask(kChecksOfIds, causes_in(files.error().what));
   }
-  if (!site.board.now().is_primary || (!transactions.is_old() && !multixacts.is_old())) co_return probed;
-  const auto holders = co_await site.session.query(kOldestHolder, site.tool_deadline());
-  judge_age(transactions, false, holders && !holders->empty() ? holders->front() : Row(), site.version(), probed);
-  judge_age(multixacts, true, Row(), site.version(), probed);
+  if (!local.board.now().is_primary || (!transactions.is_old() && !multixacts.is_old())) co_return probed;
+  const auto holders = co_await local.session.query(kOldestHolder, local.tool_deadline());
+  judge_age(transactions, false, holders && !holders->empty() ? holders->front() : Row(), local.version(), probed);
+  judge_age(multixacts, true, Row(), local.version(), probed);
   co_return probed;
 }
 

@@ -5,6 +5,7 @@
 
 #include <array>
 
+#include "postgres/local_server.hpp"
 #include "postgres/rehearsal/trial.hpp"
 #include "postgres/site.hpp"
 
@@ -13,6 +14,6 @@ namespace matriarch::postgres {
 inline constexpr std::array kChecksOfIds{"transaction_ids_used_up", "transaction_ids_old"};
 
 // Also notes both ages in node(). Only a primary has findings.
-asio::awaitable<Probed> look_at_transaction_ids(Site& site);
+asio::awaitable<Probed> look_at_transaction_ids(LocalServer& local);
 
 }  // namespace matriarch::postgres

@@ -8,7 +8,7 @@
 #include "postgres/configuration/configure.hpp"
 #include "postgres/files/server_files.hpp"
 #include "postgres/files/side_directory.hpp"
-#include "postgres/files/site_files.hpp"
+#include "postgres/files/local_files.hpp"
 #include "postgres/files/tablespaces.hpp"
 #include "postgres/formats/own_timelines.hpp"
 #include "postgres/formats/text.hpp"
@@ -220,7 +220,7 @@ asio::awaitable<Outcome> clone_by_method(Site& site, const model::ReplicaMethod&
   const std::string data = site.directory.real_path;
   const bool keeps = method.keep_data;
   if (!is_our_backup(method)) {
-    auto shelter = [data, keeps] { return shelter_site_files(data, keeps); };
+    auto shelter = [data, keeps] { return shelter_local_files(data, keeps); };
     const auto sheltered = co_await on_file_thread(site.files, std::move(shelter));
     if (!sheltered && keeps) co_return impossible(sheltered.error() + ". It might delete them: move them out of the data directory");
     if (!sheltered) site.warn(sheltered.error());

@@ -12,6 +12,7 @@
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/waldump.hpp"
 #include "postgres/lifecycle/manual_work.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/repair/rewind.hpp"
 #include "postgres/repair/source_server.hpp"
 
@@ -122,18 +123,19 @@ using Shown = std::optional<std::vector<Bytes>>;
 
 // Nothing: the leader did not answer, so ask again. A refusal gives an empty list instead. It would last, and must not
 // keep the standbys of a site without a rewind user from following.
-asio::awaitable<Shown> leaders_bytes(Site& site, const ports::Source& leader, std::string sql, Deadline deadline) {
+asio::awaitable<Shown> leaders_bytes(LocalServer& local, const ports::Source& leader, std::string sql,
+                                     Deadline deadline) {
   constexpr std::string_view kQueryCanceled = "57014";
   const std::string cannot_be_told = "whether this node is on the leader's own timeline cannot be told: ";
-  const auto connection = co_await connect_to_source(site, leader, kRewindUserAtPrimary, deadline);
+  const auto connection = co_await connect_to_source(local, leader, kRewindUserAtPrimary, deadline);
   if (!connection && connection.error().timed_out) co_return std::nullopt;
   if (!connection) {
-    site.warn(cannot_be_told + connection.error().what);
+    local.warn(cannot_be_told + connection.error().what);
     co_return std::vector<Bytes>();
   }
   const auto rows = co_await (*connection)->query(std::move(sql), deadline);
   if (!rows && (rows.error().connection_lost || rows.error().sqlstate == kQueryCanceled)) co_return std::nullopt;
-  if (!rows) site.warn(cannot_be_told + rows.error().what);
+  if (!rows) local.warn(cannot_be_told + rows.error().what);
   std::vector<Bytes> found;
   for (const auto& row : rows.value_or(Rows())) {
     const auto offset = to_number<std::uint64_t>(row[1].value_or(""));
@@ -146,54 +148,56 @@ asio::awaitable<Shown> leaders_bytes(Site& site, const ports::Source& leader, st
 }
 
 // Whether the leader's timeline with the number of ours, its own or one that it came from, is another one.
-asio::awaitable<Namesake> find_namesake(Site& site, const ports::Source& leader, const LocalPosition& local,
+asio::awaitable<Namesake> find_namesake(LocalServer& local, const ports::Source& leader, const LocalPosition& position,
                                         const Remote& remote, Deadline deadline) {
-  if (!remote.has_history || local.timeline.value < 2) co_return Namesake::kNone;
-  const auto theirs = stretch_of(local.timeline, remote);
+  if (!remote.has_history || position.timeline.value < 2) co_return Namesake::kNone;
+  const auto theirs = stretch_of(position.timeline, remote);
   if (!theirs) co_return Namesake::kNone;
-  auto read = [path = site.data_directory(), timeline = local.timeline] { return read_history_file(path, timeline); };
-  const model::HistoryFile own = co_await on_file_thread(site.files, std::move(read));
+  auto read = [path = local.data_directory(), timeline = position.timeline] {
+    return read_history_file(path, timeline);
+  };
+  const model::HistoryFile own = co_await on_file_thread(local.files, std::move(read));
   const auto same = [](const model::HistoryLine& a, const model::HistoryLine& b) {
     return a.timeline == b.timeline && a.lsn == b.lsn;
   };
   const auto& ancestors = theirs->ancestors;
   if (!own.lines.empty() && !std::equal(own.lines.begin(), own.lines.end(), ancestors.begin(), ancestors.end(), same))
-    co_return local.timeline == remote.timeline ? Namesake::kNeedsCopy : Namesake::kCanRewind;
-  const model::Lsn common_end = std::min(local.lsn, theirs->left_at.value_or(local.lsn));
+    co_return position.timeline == remote.timeline ? Namesake::kNeedsCopy : Namesake::kCanRewind;
+  const model::Lsn common_end = std::min(position.lsn, theirs->left_at.value_or(position.lsn));
   if (common_end <= theirs->begin()) co_return Namesake::kNone;  // nothing of this timeline is both here and there
 
   const std::uint64_t length = common_end.value - theirs->begin().value, last = std::min(kLastRecords, length);
   std::vector<Range> ranges{{theirs->begin(), std::min(kFirstRecords, length)}, {{common_end.value - last}, last}};
-  const auto bytes = co_await leaders_bytes(site, leader, question(ranges, theirs->files), deadline);
+  const auto bytes = co_await leaders_bytes(local, leader, question(ranges, theirs->files), deadline);
   if (!bytes) co_return Namesake::kUnknown;
-  auto differ = [path = site.data_directory() + "/pg_wal/" + prefix_of(local.timeline), parts = *bytes] {
+  auto differ = [path = local.data_directory() + "/pg_wal/" + prefix_of(position.timeline), parts = *bytes] {
     return std::ranges::any_of(parts, [&](const Bytes& part) {
       const std::string ours = local_bytes(path + part.place, part);
       return ours != part.hex.substr(0, ours.size());
     });
   };
-  const bool is_other = co_await on_file_thread(site.files, std::move(differ));
+  const bool is_other = co_await on_file_thread(local.files, std::move(differ));
   co_return is_other ? Namesake::kNeedsCopy : Namesake::kNone;
 }
 
 // ---- positions ------------------------------------------------------------------------------------------------------
 
-asio::awaitable<std::optional<model::Lsn>> end_of_checkpoint(Site& site, model::Timeline timeline,
+asio::awaitable<std::optional<model::Lsn>> end_of_checkpoint(LocalServer& local, model::Timeline timeline,
                                                              model::Lsn checkpoint) {
-  const auto outcome = co_await run_waldump(site, timeline, checkpoint, 2, site.tool_deadline());
+  const auto outcome = co_await run_waldump(local, timeline, checkpoint, 2, local.tool_deadline());
   if (!outcome) co_return std::nullopt;
   const auto end = parse_end_of_record(outcome->output, outcome->errors, checkpoint);
   if (!end)
-    site.warn(fmt::format("the end of the shutdown checkpoint is not known; pg_waldump said: {} / {}",
-                          trim(outcome->output), trim(outcome->errors)));
+    local.warn(fmt::format("the end of the shutdown checkpoint is not known; pg_waldump said: {} / {}",
+                           trim(outcome->output), trim(outcome->errors)));
   co_return end;
 }
 
 // pg_waldump looks for a file that is not there for 5 s.
 constexpr model::Milliseconds kWaldumpPatience(15'000);
 
-asio::awaitable<std::optional<bool>> has_record_from(Site& site, model::Timeline timeline, model::Lsn from) {
-  const auto outcome = co_await run_waldump(site, timeline, from, 1, deadline_in(kWaldumpPatience));
+asio::awaitable<std::optional<bool>> has_record_from(LocalServer& local, model::Timeline timeline, model::Lsn from) {
+  const auto outcome = co_await run_waldump(local, timeline, from, 1, deadline_in(kWaldumpPatience));
   if (!outcome) co_return std::nullopt;
   co_return parse_has_record_from(outcome->output, outcome->errors, from);
 }
@@ -201,12 +205,12 @@ asio::awaitable<std::optional<bool>> has_record_from(Site& site, model::Timeline
 // The position of a running standby. IDENTIFY_SYSTEM tells the timeline of replay (walsender.c, GetStandbyFlushRecPtr).
 // Asked after the position, it is that position's timeline or a descendant of it, so that nothing looks diverged that
 // is not. The WAL receiver's timeline is no help: what comes from the archive passes it by.
-asio::awaitable<std::optional<LocalPosition>> replayed_position(Site& site, Deadline deadline) {
+asio::awaitable<std::optional<LocalPosition>> replayed_position(LocalServer& local, Deadline deadline) {
   std::string ask = "SELECT pg_catalog.pg_is_in_recovery(), pg_catalog.pg_last_wal_replay_lsn()";
-  const auto rows = co_await site.session.query(std::move(ask), deadline);
+  const auto rows = co_await local.session.query(std::move(ask), deadline);
   if (!rows || rows->size() != 1 || rows->front()[0] != "t") co_return std::nullopt;
   const auto replayed = model::parse_lsn(rows->front()[1].value_or(""));
-  Conninfo conninfo = local_replication_conninfo(*site.settings, site.postmaster.file);
+  Conninfo conninfo = local_replication_conninfo(*local.settings, local.postmaster.file);
   const auto connection = co_await Connection::open(std::move(conninfo), deadline);
   if (!replayed || !connection) co_return std::nullopt;
   const auto identity = co_await (*connection)->query("IDENTIFY_SYSTEM", deadline);
@@ -214,34 +218,35 @@ asio::awaitable<std::optional<LocalPosition>> replayed_position(Site& site, Dead
   const auto timeline = to_number<std::uint32_t>(identity->front()[1].value_or(""));
   if (!timeline || *timeline == 0) co_return std::nullopt;
   // If it was promoted by hand meanwhile, the answer was a timeline of its own.
-  const auto after = co_await site.session.query("SELECT pg_catalog.pg_is_in_recovery()", deadline);
+  const auto after = co_await local.session.query("SELECT pg_catalog.pg_is_in_recovery()", deadline);
   if (!after || after->size() != 1 || after->front()[0] != "t") co_return std::nullopt;
   co_return LocalPosition{.in_recovery = true, .timeline = {*timeline}, .lsn = *replayed};
 }
 
-asio::awaitable<std::optional<LocalPosition>> local_position(Site& site, Deadline deadline) {
-  if (site.is_running() && !site.board.now().is_starting()) {
-    const auto replayed = co_await replayed_position(site, deadline);
+asio::awaitable<std::optional<LocalPosition>> local_position(LocalServer& local, Deadline deadline) {
+  if (local.is_running() && !local.board.now().is_starting()) {
+    const auto replayed = co_await replayed_position(local, deadline);
     if (replayed) co_return replayed;
   }
-  const auto read = co_await read_control_data(site);
+  const auto read = co_await read_control_data(local);
   if (!read) co_return std::nullopt;
-  const LocalPosition position = position_from(*site.board.now().control);
-  if (position.died && site.is_running()) co_return std::nullopt;  // it is a primary, or recovers
+  const LocalPosition position = position_from(*local.board.now().control);
+  if (position.died && local.is_running()) co_return std::nullopt;  // it is a primary, or recovers
   co_return position;
 }
 
-asio::awaitable<Divergence> compare(Site& site, LocalPosition& local, const Remote& remote) {
+asio::awaitable<Divergence> compare(LocalServer& local, LocalPosition& position, const Remote& remote) {
   const auto* history = remote.has_history ? &remote.history : nullptr;
-  Divergence divergence = compare_with_leader(local, remote.timeline, history);
+  Divergence divergence = compare_with_leader(position, remote.timeline, history);
   if (divergence == Divergence::kNeedsEndOfRecord) {
     // Unknown counts as zero, which is no switch point: rather a rewind too many than one too few.
-    local.end_of_checkpoint = (co_await end_of_checkpoint(site, local.timeline, local.lsn)).value_or(model::Lsn{});
-    divergence = compare_with_leader(local, remote.timeline, history);
+    position.end_of_checkpoint =
+        (co_await end_of_checkpoint(local, position.timeline, position.lsn)).value_or(model::Lsn{});
+    divergence = compare_with_leader(position, remote.timeline, history);
   } else if (divergence == Divergence::kNeedsRecordAtSwitch) {
-    const auto left_at = switch_point(*history, local.timeline);
-    local.goes_beyond_switch = co_await has_record_from(site, local.timeline, *left_at);
-    divergence = compare_with_leader(local, remote.timeline, history);
+    const auto left_at = switch_point(*history, position.timeline);
+    position.goes_beyond_switch = co_await has_record_from(local, position.timeline, *left_at);
+    divergence = compare_with_leader(position, remote.timeline, history);
   }
   co_return divergence;
 }
@@ -261,71 +266,71 @@ Verdict verdict_of(Divergence divergence) {
   return Verdict::kUnknown;
 }
 
-std::string describe(const LocalPosition& local, const Remote& remote, Divergence divergence) {
+std::string describe(const LocalPosition& position, const Remote& remote, Divergence divergence) {
   const char* outcome = divergence == Divergence::kNone       ? "the leader has everything"
                         : divergence == Divergence::kDiverged ? "the local data went another way"
                                                               : "the local WAL does not tell how far it goes";
-  return fmt::format("local timeline {} at {}{}, leader's timeline {}: {}", local.timeline, local.lsn,
-                     local.in_recovery ? " (in recovery)"
-                     : local.died      ? " and beyond"
-                                       : "",
+  return fmt::format("local timeline {} at {}{}, leader's timeline {}: {}", position.timeline, position.lsn,
+                     position.in_recovery ? " (in recovery)"
+                     : position.died      ? " and beyond"
+                                          : "",
                      remote.timeline, outcome);
 }
 
 }  // namespace
 
-asio::awaitable<model::DivergenceReport> check_divergence(std::shared_ptr<Site> site, ports::Source leader,
+asio::awaitable<model::DivergenceReport> check_divergence(std::shared_ptr<LocalServer> local, ports::Source leader,
                                                           Deadline deadline) {
   model::DivergenceReport report{.leader = leader.name};
-  if (!site->is_running()) {
+  if (!local->is_running()) {
     // A restore may have come since the last look, and a verdict would have it rewound.
-    const Found found = co_await look_for_postmaster(*site);
-    co_await look_for_manual_work(*site, found);
-    if (const auto& work = site->board.now().manual_work; work && !work->may_follow) {
+    const Found found = co_await look_for_postmaster(*local);
+    co_await look_for_manual_work(*local, found);
+    if (const auto& work = local->board.now().manual_work; work && !work->may_follow) {
       report.says = work->what;
       co_return report;
     }
   }
-  const bool half_rewound = co_await an_earlier_rewind_did_not_end(*site);
+  const bool half_rewound = co_await an_earlier_rewind_did_not_end(*local);
   if (half_rewound) {
     report.verdict = Verdict::kNeedsRewind;
     report.says = "an earlier rewind did not end";
     co_return report;
   }
-  auto local = co_await local_position(*site, deadline);
-  if (!local) {
+  auto position = co_await local_position(*local, deadline);
+  if (!position) {
     report.says = "the local position is not known";
     co_return report;
   }
-  const auto remote = co_await ask_leader(*site, leader, local->timeline, deadline);
+  const auto remote = co_await ask_leader(*local, leader, position->timeline, deadline);
   if (!remote) {
     report.says = remote.error();
     co_return report;
   }
   report.leader_timeline = remote->timeline;
-  const Divergence divergence = co_await compare(*site, *local, *remote);
+  const Divergence divergence = co_await compare(*local, *position, *remote);
   report.verdict = verdict_of(divergence);
-  report.says = describe(*local, *remote, divergence);
-  const Namesake namesake = co_await find_namesake(*site, leader, *local, *remote, deadline);
+  report.says = describe(*position, *remote, divergence);
+  const Namesake namesake = co_await find_namesake(*local, leader, *position, *remote, deadline);
   if (namesake == Namesake::kUnknown)
     co_return model::DivergenceReport{.leader = leader.name, .says = "the leader did not show its WAL in time"};
   if (namesake != Namesake::kNone) {
     report.verdict = namesake == Namesake::kNeedsCopy ? Verdict::kNeedsCopy : Verdict::kNeedsRewind;
-    report.says = fmt::format("the leader has a timeline {} too, but it is another one", local->timeline);
+    report.says = fmt::format("the leader has a timeline {} too, but it is another one", position->timeline);
   }
   const bool can_follow = report.verdict == Verdict::kCompatible;
   // The leader's history files are fetched only where it matters: a server that knows of no other timeline finds the
   // leader's by itself.
-  auto newest = [path = site->data_directory()] { return newest_history_file(path); };
-  const model::Timeline known = co_await on_file_thread(site->files, std::move(newest));
-  const bool may_mistake = local->in_recovery && known > local->timeline && known != remote->timeline;
-  if (can_follow && may_mistake && !site->is_running() && local->timeline < remote->timeline) {
-    const auto taken = co_await take_over_history(*site, leader, local->timeline, remote->timeline, deadline);
-    if (!taken) site->warn("the leader's timeline history could not be taken over: " + taken.error().what);
+  auto newest = [path = local->data_directory()] { return newest_history_file(path); };
+  const model::Timeline known = co_await on_file_thread(local->files, std::move(newest));
+  const bool may_mistake = position->in_recovery && known > position->timeline && known != remote->timeline;
+  if (can_follow && may_mistake && !local->is_running() && position->timeline < remote->timeline) {
+    const auto taken = co_await take_over_history(*local, leader, position->timeline, remote->timeline, deadline);
+    if (!taken) local->warn("the leader's timeline history could not be taken over: " + taken.error().what);
   }
   if (report.verdict == Verdict::kNeedsRewind || report.verdict == Verdict::kNeedsCopy) {
-    const auto noted = co_await note_own_wal(*site);
-    if (!noted) site->warn(noted.error().what);
+    const auto noted = co_await note_own_wal(*local);
+    if (!noted) local->warn(noted.error().what);
   }
   co_return report;
 }

@@ -8,6 +8,7 @@
 
 #include "postgres/files/temporary_file.hpp"
 #include "postgres/formats/conninfo.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
@@ -18,8 +19,8 @@ struct HandedConninfo {
   std::vector<std::shared_ptr<TemporaryFile>> files;  // to be kept while the program runs
 };
 
-asio::awaitable<model::Result<HandedConninfo>> hand_over(Site& site, Conninfo conninfo);
+asio::awaitable<model::Result<HandedConninfo>> hand_over(LocalServer& local, Conninfo conninfo);
 // For pg_rewind and pg_basebackup, whose sessions are ours: with our options, and without the site's variables.
-asio::awaitable<model::Result<HandedConninfo>> hand_to_tool(Site& site, Conninfo conninfo);
+asio::awaitable<model::Result<HandedConninfo>> hand_to_tool(LocalServer& local, Conninfo conninfo);
 
 }  // namespace matriarch::postgres

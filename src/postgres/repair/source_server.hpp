@@ -6,11 +6,12 @@
 
 #include "postgres/files/workplace.hpp"
 #include "postgres/formats/session_options.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
-const model::Credentials& rewind_user(const Site& site);
+const model::Credentials& rewind_user(const LocalServer& local);
 
 // Everything to reach the database that a member's URL names, with these credentials.
 std::optional<Conninfo> source_conninfo(const model::Settings& settings, const ports::Source& source,
@@ -27,36 +28,39 @@ struct SourceLogin {
 inline constexpr SourceLogin kRewindUser{};
 inline constexpr SourceLogin kRewindUserAtPrimary{.needs_primary = true, .connect_timeout = std::chrono::seconds(3)};
 
-asio::awaitable<QueryResult<std::unique_ptr<Connection>>> connect_to_source(Site& site, const ports::Source& source,
+asio::awaitable<QueryResult<std::unique_ptr<Connection>>> connect_to_source(LocalServer& local,
+                                                                            const ports::Source& source,
                                                                             SourceLogin login, Deadline deadline);
 
 struct Remote {
   model::Timeline timeline;
   std::vector<model::HistoryLine> history;
-  bool has_history = false;  // asked for only where the comparison with `local` needs it
+  bool has_history = false;  // asked for only where the comparison with `own_timeline` needs it
 };
-// The leader's timeline, and its history unless that timeline is the first or older than `local`. Needs only the
+// The leader's timeline, and its history unless that timeline is the first or older than `own_timeline`. Needs only the
 // replication login. A server in recovery is refused, and so is one of another system.
-asio::awaitable<model::Result<Remote>> ask_leader(Site& site, const ports::Source& leader, model::Timeline local,
-                                                  Deadline deadline);
+asio::awaitable<model::Result<Remote>> ask_leader(LocalServer& local, const ports::Source& leader,
+                                                  model::Timeline own_timeline, Deadline deadline);
 
 // The history files behind `ours` up to the leader's timeline `theirs`, for a stopped standby. A server takes the
 // newest timeline that it finds a file of for the one to follow: where that was abandoned, it would not start.
-asio::awaitable<Outcome> take_over_history(Site& site, const ports::Source& leader, model::Timeline ours,
+asio::awaitable<Outcome> take_over_history(LocalServer& local, const ports::Source& leader, model::Timeline ours,
                                            model::Timeline theirs, Deadline deadline);
 
-asio::awaitable<model::Result<void>> check_not_in_recovery(Site& site, const ports::Source& leader, Deadline deadline);
+asio::awaitable<model::Result<void>> check_not_in_recovery(LocalServer& local, const ports::Source& leader,
+                                                           Deadline deadline);
 
-asio::awaitable<model::Result<bool>> has_data_checksums(Site& site, const ports::Source& leader, Deadline deadline);
+asio::awaitable<model::Result<bool>> has_data_checksums(LocalServer& local, const ports::Source& leader,
+                                                        Deadline deadline);
 
 // Those of the source, if it tells. An error if it does not, or lacks one of them, and the data here has tables in it:
 // whatever replaces this data would then delete their only copy.
-asio::awaitable<model::Result<Tablespaces>> compare_tablespaces(Site& site, const ports::Source& source);
+asio::awaitable<model::Result<Tablespaces>> compare_tablespaces(LocalServer& local, const ports::Source& source);
 
 // Asked as pg_basebackup would connect: the other users may have no access there.
-asio::awaitable<model::Result<bool>> is_in_recovery(Site& site, const ports::Source& source, Deadline deadline);
+asio::awaitable<model::Result<bool>> is_in_recovery(LocalServer& local, const ports::Source& source, Deadline deadline);
 
 // A remote member publishes no "checkpoint_after_promote": its control file gets the present timeline by a checkpoint.
-asio::awaitable<model::Result<void>> checkpoint_at(Site& site, const ports::Source& source, Deadline deadline);
+asio::awaitable<model::Result<void>> checkpoint_at(LocalServer& local, const ports::Source& source, Deadline deadline);
 
 }  // namespace matriarch::postgres

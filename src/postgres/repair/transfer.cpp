@@ -2,8 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "postgres/files/site_files.hpp"
+#include "postgres/files/local_files.hpp"
 #include "postgres/health/troubles.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/repair/source_server.hpp"
 #include "system/process_tree.hpp"
 
@@ -56,11 +57,11 @@ constexpr std::chrono::hours kPreparationLimit{3};
 
 // A source sends nothing before it has made a checkpoint and measured its files. True while it is at that. A source
 // that lets only the replication user in cannot be asked, and is believed as long as it answers.
-asio::awaitable<bool> prepares_backup(Site& site, const ports::Source& source) {
+asio::awaitable<bool> prepares_backup(LocalServer& local, const ports::Source& source) {
   constexpr model::Milliseconds kAnswersWithin{5000};
   const SourceLogin login{.user = SourceLogin::User::kSuperuser, .statement_timeout = std::chrono::seconds(0)};
   const Deadline deadline = deadline_in(kAnswersWithin);
-  const auto connection = co_await connect_to_source(site, source, login, deadline);
+  const auto connection = co_await connect_to_source(local, source, login, deadline);
   if (connection) {
     std::string sql =
         "SELECT EXISTS (SELECT FROM pg_stat_progress_basebackup WHERE phase = 'estimating backup size') OR NOT EXISTS "
@@ -68,17 +69,17 @@ asio::awaitable<bool> prepares_backup(Site& site, const ports::Source& source) {
     const auto rows = co_await (*connection)->query(std::move(sql), deadline);
     if (rows && !rows->empty()) co_return rows->front().front() == "t";
   }
-  const auto answer = co_await is_in_recovery(site, source, deadline_in(kAnswersWithin));
+  const auto answer = co_await is_in_recovery(local, source, deadline_in(kAnswersWithin));
   co_return answer.has_value();
 }
 
 class StallWatch {
  public:
-  StallWatch(Site& site, Transfer what, const ports::Source& source)
-      : site_(site),
+  StallWatch(LocalServer& local, Transfer what, const ports::Source& source)
+      : local_(local),
         what_(what),
         source_(source),
-        complaint_before_(troubles_of(site.board.now().troubles, model::Topic::kServer)) {}
+        complaint_before_(troubles_of(local.board.now().troubles, model::Topic::kServer)) {}
 
   void hear(std::string_view line) {
     if (line.ends_with("waiting for checkpoint to complete")) phase_ = Phase::kPreparation;
@@ -88,14 +89,14 @@ class StallWatch {
 
   asio::awaitable<bool> may_go_on(pid_t tool) {
     auto look = [tool] { return activity_of(tool); };
-    const Activity activity = co_await on_file_thread(site_.files, look);
+    const Activity activity = co_await on_file_thread(local_.files, look);
     const Deadline now = std::chrono::steady_clock::now();
     if (has_moved(activity)) moved_at_ = now;
     last_ = activity;
     if (phase_ == Phase::kPreparation && now - std::max(moved_at_, asked_at_) >= kStallIsToldAfter &&
         now - began_ < kPreparationLimit) {
       asked_at_ = now;
-      const bool prepares = co_await prepares_backup(site_, source_);
+      const bool prepares = co_await prepares_backup(local_, source_);
       if (prepares) moved_at_ = now;
     }
     const auto quiet = std::chrono::duration_cast<std::chrono::seconds>(now - moved_at_);
@@ -104,15 +105,15 @@ class StallWatch {
       withdraw_complaint();
     } else {
       const bool rewinds = what_ == Transfer::kRewind;
-      note_complaint(site_, {rewinds ? model::TroubleKind::kRewindStalls : model::TroubleKind::kCopyStalls,
-                             fmt::format("the {} from {} has made no progress for {} s{}, and is given up at {} s",
-                                         rewinds ? "rewind" : "copy", source_.name, quiet.count(),
-                                         activity.runs_command ? " in restore_command" : "", limit.count())});
+      note_complaint(local_, {rewinds ? model::TroubleKind::kRewindStalls : model::TroubleKind::kCopyStalls,
+                              fmt::format("the {} from {} has made no progress for {} s{}, and is given up at {} s",
+                                          rewinds ? "rewind" : "copy", source_.name, quiet.count(),
+                                          activity.runs_command ? " in restore_command" : "", limit.count())});
     }
     co_return quiet < limit;
   }
 
-  void withdraw_complaint() { note_troubles(site_, model::Topic::kServer, complaint_before_); }
+  void withdraw_complaint() { note_troubles(local_, model::Topic::kServer, complaint_before_); }
 
  private:
   enum class Phase { kPreparation, kFiles, kLastWal };
@@ -123,7 +124,7 @@ class StallWatch {
            (phase_ == Phase::kLastWal && activity.written_by_forks != last_.written_by_forks);
   }
 
-  Site& site_;
+  LocalServer& local_;
   Transfer what_;
   const ports::Source& source_;
   model::Troubles complaint_before_;
@@ -134,31 +135,31 @@ class StallWatch {
 
 }  // namespace
 
-void begin_transfer(Site& site, model::PostgresState state) {
-  site.set_state(state);
+void begin_transfer(LocalServer& local, model::PostgresState state) {
+  local.set_state(state);
   // Why the attempt before this one failed stays in sight.
-  const model::Troubles& troubles = site.board.now().troubles;
+  const model::Troubles& troubles = local.board.now().troubles;
   if (!has_trouble(troubles, model::TroubleKind::kRewindFailed) &&
       !has_trouble(troubles, model::TroubleKind::kCopyFailed))
-    note_complaint(site, {});
+    note_complaint(local, {});
 }
 
-asio::awaitable<model::Result<CommandResult>> run_on_data(Site& site, Command request, MayGoOn may_go_on) {
+asio::awaitable<model::Result<CommandResult>> run_on_data(LocalServer& local, Command request, MayGoOn may_go_on) {
   request.kills_leftovers = true;
-  request.on_survivors = [&site, program = request.argv.at(0)](const std::string& survivors) {
+  request.on_survivors = [&local, program = request.argv.at(0)](const std::string& survivors) {
     const std::string says = fmt::format(
         "waiting for processes of {} that could not be killed, because they may still write into {}: {}. If they "
         "belong to another user, kill them as root",
-        program, site.data_directory(), survivors);
-    site.warn(says);
-    note_complaint(site, {model::TroubleKind::kCopyStalls, says});
+        program, local.data_directory(), survivors);
+    local.warn(says);
+    note_complaint(local, {model::TroubleKind::kCopyStalls, says});
   };
-  return run_child(site.files, std::move(request), kNever, std::move(may_go_on));
+  return run_child(local.files, std::move(request), kNever, std::move(may_go_on));
 }
 
-asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, Transfer what, const ports::Source& source,
-                                                           Command request) {
-  const auto watch = std::make_shared<StallWatch>(site, what, source);
+asio::awaitable<model::Result<CommandResult>> run_transfer(LocalServer& local, Transfer what,
+                                                           const ports::Source& source, Command request) {
+  const auto watch = std::make_shared<StallWatch>(local, what, source);
   auto also = std::move(request.on_error_line);
   request.on_error_line = [watch, also](std::string_view line) {
     watch->hear(line);
@@ -167,7 +168,7 @@ asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, Transfer 
   MayGoOn may_go_on = [watch](pid_t tool) { return watch->may_go_on(tool); };
   model::Result<CommandResult> outcome;
   try {
-    outcome = co_await run_on_data(site, std::move(request), std::move(may_go_on));
+    outcome = co_await run_on_data(local, std::move(request), std::move(may_go_on));
   } catch (...) {
     watch->withdraw_complaint();
     throw;
@@ -176,10 +177,10 @@ asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, Transfer 
   co_return outcome;
 }
 
-asio::awaitable<void> bring_own_files_back(Site& site) {
-  auto work = [path = site.data_directory()] { return bring_site_files_back(path); };
-  const auto done = co_await on_file_thread(site.files, std::move(work));
-  if (!done) site.warn(done.error());
+asio::awaitable<void> bring_own_files_back(LocalServer& local) {
+  auto work = [path = local.data_directory()] { return bring_site_files_back(path); };
+  const auto done = co_await on_file_thread(local.files, std::move(work));
+  if (!done) local.warn(done.error());
 }
 
 }  // namespace matriarch::postgres

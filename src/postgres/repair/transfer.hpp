@@ -2,29 +2,30 @@
 // that is gone, not a process or a proxy that has fallen silent.
 #pragma once
 
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
 // Sets the state, and clears the complaint of a start that failed before: it is no longer what the operator has to
 // know.
-void begin_transfer(Site& site, model::PostgresState state);
+void begin_transfer(LocalServer& local, model::PostgresState state);
 
 // As run_child(), for a program that writes into the data directory. Unless it has succeeded, none of its descendants
 // exists afterwards; node().troubles names those that cannot be killed, for as long as this waits for them.
-asio::awaitable<model::Result<CommandResult>> run_on_data(Site& site, Command request, MayGoOn may_go_on);
+asio::awaitable<model::Result<CommandResult>> run_on_data(LocalServer& local, Command request, MayGoOn may_go_on);
 
 enum class Transfer { kRewind, kCopy };
 
 // As run_on_data(). node().troubles tells of it while it stands still.
 // pg_basebackup has to run with --verbose, which tells its phases.
-asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, Transfer what, const ports::Source& source,
-                                                           Command request);
+asio::awaitable<model::Result<CommandResult>> run_transfer(LocalServer& local, Transfer what,
+                                                           const ports::Source& source, Command request);
 
 // What to say of a tool whose outcome is `timed_out`.
 inline constexpr const char* kStalled = "made no progress and was ended: look at its source and at the network";
 
-// After a replica method of the site (files/site_files.hpp). What fails is a warning: the member needs its data.
-asio::awaitable<void> bring_own_files_back(Site& site);
+// After a replica method of the site (files/local_files.hpp). What fails is a warning: the member needs its data.
+asio::awaitable<void> bring_own_files_back(LocalServer& local);
 
 }  // namespace matriarch::postgres

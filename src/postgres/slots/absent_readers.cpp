@@ -6,17 +6,18 @@
 
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/member_names.hpp"
+#include "postgres/local_server.hpp"
 
 namespace matriarch::postgres {
 namespace {
 
 // No function clears a slot's xmin, and a new slot would lack the WAL. So this does what a standby does when its
 // feedback is switched off: the manual, "Streaming Replication Protocol", "Hot standby feedback message".
-asio::awaitable<QueryResult<void>> clear_xmin(Site& site, std::string slot) {
+asio::awaitable<QueryResult<void>> clear_xmin(LocalServer& local, std::string slot) {
   constexpr std::size_t kTimeAndTwoIdsWithEpochs = 24;
-  const Deadline deadline = site.tool_deadline();
+  const Deadline deadline = local.tool_deadline();
   const auto opened =
-      co_await Connection::open(local_replication_conninfo(*site.settings, site.postmaster.file), deadline);
+      co_await Connection::open(local_replication_conninfo(*local.settings, local.postmaster.file), deadline);
   if (!opened) co_return std::unexpected(opened.error());
   Connection& sender = **opened;
   const auto identity = co_await sender.query("IDENTIFY_SYSTEM", deadline);
@@ -37,24 +38,24 @@ asio::awaitable<QueryResult<void>> clear_xmin(Site& site, std::string slot) {
 
 }  // namespace
 
-asio::awaitable<void> AbsentReaders::free_vacuum(Site& site) {
+asio::awaitable<void> AbsentReaders::free_vacuum(LocalServer& local) {
   const auto before = std::exchange(holds_back_since_, {});
-  const auto settings = site.settings;
+  const auto settings = local.settings;
   for (const auto& [name, longest_report] : settings->dynamic.read_only) {
     const auto holds_back = [slot = model::slot_name_of(name)](const SlotRow& row) {
       return row.name == slot && !row.logical && !row.active && row.has_xmin;
     };
-    if (!site.observed.status || std::ranges::none_of(site.observed.status->slots, holds_back)) continue;
+    if (!local.observed.status || std::ranges::none_of(local.observed.status->slots, holds_back)) continue;
     const model::Instant since = before.contains(name) ? before.at(name) : boot_now();
     if (boot_now() < since + longest_report) {
       holds_back_since_[name] = since;
       continue;
     }
-    const auto cleared = co_await clear_xmin(site, model::slot_name_of(name));
+    const auto cleared = co_await clear_xmin(local, model::slot_name_of(name));
     if (cleared)
-      site.info(fmt::format("{} does not stream, so vacuum keeps no rows for its reports", name));
+      local.info(fmt::format("{} does not stream, so vacuum keeps no rows for its reports", name));
     else
-      site.warn(fmt::format("the slot of {} goes on holding back vacuum: {}", name, cleared.error().what));
+      local.warn(fmt::format("the slot of {} goes on holding back vacuum: {}", name, cleared.error().what));
   }
 }
 

@@ -19,6 +19,7 @@
 #include "postgres/health/observe.hpp"
 #include "postgres/lifecycle/start.hpp"
 #include "postgres/lifecycle/stop.hpp"
+#include "postgres/local_server.hpp"
 #include "postgres/repair/source_server.hpp"
 #include "system/file.hpp"
 
@@ -87,22 +88,22 @@ FileResult append_from_hex(const std::string& path, const std::string& hex) {
   return {};
 }
 
-asio::awaitable<Outcome> fetch_wal_file(Site& site, Connection& leader, WalFile file) {
-  const std::string target = waiting_room(site.data_directory()) + "/" + file.name;
+asio::awaitable<Outcome> fetch_wal_file(LocalServer& local, Connection& leader, WalFile file) {
+  const std::string target = waiting_room(local.data_directory()) + "/" + file.name;
   for (std::uint64_t offset = 0; offset < file.size; offset += kChunk) {
     std::string sql = "SELECT pg_catalog.encode(pg_catalog.pg_read_binary_file('pg_wal/' || $1, $2, $3, false), 'hex')";
     std::vector<std::string> parameters{file.name, std::to_string(offset), std::to_string(kChunk)};
     const auto rows = co_await leader.query(std::move(sql), std::move(parameters), deadline_in(kChunkTakes));
     if (!rows) co_return failure(rows.error().what);
     auto write = [target, hex = rows->front()[0].value_or("")] { return append_from_hex(target, hex); };
-    const auto written = co_await on_file_thread(site.files, std::move(write));
+    const auto written = co_await on_file_thread(local.files, std::move(write));
     if (!written) co_return failure(written.error());
   }
-  auto settle = [target, mode = file_mode_in(site.data_directory())] {
+  auto settle = [target, mode = file_mode_in(local.data_directory())] {
     ::chmod(target.c_str(), mode);  // as the server's own files; it can read them in any case
     return system::sync_path(target);
   };
-  const auto settled = co_await on_file_thread(site.files, std::move(settle));
+  const auto settled = co_await on_file_thread(local.files, std::move(settle));
   if (!settled) co_return failure(settled.error().message());
   co_return Outcome();
 }
@@ -124,19 +125,19 @@ FileResult make_waiting_room(const std::string& data_directory, std::uint64_t si
   return {};
 }
 
-asio::awaitable<Outcome> fetch_wal_files(Site& site, Connection& leader, model::Lsn from) {
-  auto look = [path = site.data_directory()] { return oldest_place(path); };
-  std::string before = co_await on_file_thread(site.files, std::move(look));
+asio::awaitable<Outcome> fetch_wal_files(LocalServer& local, Connection& leader, model::Lsn from) {
+  auto look = [path = local.data_directory()] { return oldest_place(path); };
+  std::string before = co_await on_file_thread(local.files, std::move(look));
   const auto files = co_await list_older(leader, from, std::move(before));
   if (!files) co_return failure("the leader's WAL files cannot be listed: " + files.error().what);
   std::uint64_t size = 0;
   for (const auto& file : *files) size += file.size;
-  auto make_room = [path = site.data_directory(), size] { return make_waiting_room(path, size); };
-  const auto prepared = co_await on_file_thread(site.files, std::move(make_room));
+  auto make_room = [path = local.data_directory(), size] { return make_waiting_room(path, size); };
+  const auto prepared = co_await on_file_thread(local.files, std::move(make_room));
   if (!prepared) co_return failure(prepared.error());
-  if (size > 0) site.info(fmt::format("fetching {} MB of older WAL that replication slots need", size >> 20));
+  if (size > 0) local.info(fmt::format("fetching {} MB of older WAL that replication slots need", size >> 20));
   for (const auto& file : *files) {
-    const auto fetched = co_await fetch_wal_file(site, leader, file);
+    const auto fetched = co_await fetch_wal_file(local, leader, file);
     if (!fetched) co_return failure(fmt::format("could not fetch {}: {}", file.name, fetched.error().what));
   }
   co_return Outcome();
@@ -144,12 +145,12 @@ asio::awaitable<Outcome> fetch_wal_files(Site& site, Connection& leader, model::
 
 // Fetches what the leader keeps from there on and this standby never had, beside pg_wal's own files. A failure leaves
 // nothing.
-asio::awaitable<Outcome> fetch_older_wal(Site& site, Connection& leader, model::Lsn from) {
-  const auto fetched = co_await fetch_wal_files(site, leader, from);
+asio::awaitable<Outcome> fetch_older_wal(LocalServer& local, Connection& leader, model::Lsn from) {
+  const auto fetched = co_await fetch_wal_files(local, leader, from);
   if (fetched) co_return fetched;
-  auto discard = [path = site.data_directory()] { return discard_older_wal(path); };
-  const auto discarded = co_await on_file_thread(site.files, std::move(discard));
-  if (!discarded) site.warn(discarded.error());
+  auto discard = [path = local.data_directory()] { return discard_older_wal(path); };
+  const auto discarded = co_await on_file_thread(local.files, std::move(discard));
+  if (!discarded) local.warn(discarded.error());
   co_return fetched;
 }
 
@@ -212,22 +213,23 @@ asio::awaitable<SlotFiles> fetch_logical(Connection& leader, const std::vector<s
   co_return co_await fetch_slot_files(leader, std::move(condition), std::move(parameters), deadline);
 }
 
-asio::awaitable<SlotFiles> fetch_physical(const Site& site, Connection& source, std::uint64_t most_wal) {
+asio::awaitable<SlotFiles> fetch_physical(const LocalServer& local, Connection& source, std::uint64_t most_wal) {
   std::string condition =
       "slot_type = 'physical' AND NOT temporary AND slot_name <> $1 AND pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery() "
       "THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, restart_lsn) <= $2::numeric";
-  std::vector<std::string> parameters{model::slot_name_of(site.settings->name), std::to_string(most_wal)};
-  co_return co_await fetch_slot_files(source, std::move(condition), std::move(parameters), site.tool_deadline());
+  std::vector<std::string> parameters{model::slot_name_of(local.settings->name), std::to_string(most_wal)};
+  co_return co_await fetch_slot_files(source, std::move(condition), std::move(parameters), local.tool_deadline());
 }
 
 // The leader keeps a slot of another kind while that is in use, and what it has published may be older than the change.
-asio::awaitable<Outcome> are_as_configured(const Site& site, Connection& leader, const std::vector<SlotFile>& files) {
+asio::awaitable<Outcome> are_as_configured(const LocalServer& local, Connection& leader,
+                                           const std::vector<SlotFile>& files) {
   const std::string query = "SELECT slot_name, database, plugin FROM pg_replication_slots WHERE slot_type = 'logical'";
-  const auto rows = co_await leader.query(query, {}, site.tool_deadline());
+  const auto rows = co_await leader.query(query, {}, local.tool_deadline());
   if (!rows) co_return failure("could not read the leader's replication slots: " + rows.error().what);
   for (const auto& row : *rows) {
     const std::string name = row[0].value_or("");
-    const auto* written = site.settings->dynamic.slots.if_contains(name);
+    const auto* written = local.settings->dynamic.slots.if_contains(name);
     if (written == nullptr || std::ranges::count(files, name, &SlotFile::name) == 0) continue;
     const auto wanted = model::read_permanent_slot(*written);
     if (wanted && (wanted->database != row[1] || wanted->plugin != row[2]))
@@ -237,12 +239,12 @@ asio::awaitable<Outcome> are_as_configured(const Site& site, Connection& leader,
 }
 
 // A slot ahead of this standby's WAL would skip what another primary writes in place of the WAL between.
-asio::awaitable<bool> has_all_up_to(std::shared_ptr<Site> site, model::Lsn position) {
-  const Deadline deadline = site->tool_deadline();
+asio::awaitable<bool> has_all_up_to(std::shared_ptr<LocalServer> local, model::Lsn position) {
+  const Deadline deadline = local->tool_deadline();
   while (!has_passed(deadline)) {
-    const auto queried = co_await query_status(site, deadline);
+    const auto queried = co_await query_status(local, deadline);
     if (!queried) co_return false;
-    if (std::max(site->board.now().received, site->board.now().replayed) >= position) co_return true;
+    if (std::max(local->board.now().received, local->board.now().replayed) >= position) co_return true;
     co_await sleep_for(model::Milliseconds(50));
   }
   co_return false;
@@ -285,13 +287,13 @@ FileResult put_in_place(const std::string& data_directory, const std::vector<Slo
   return write_slots(data_directory, files);
 }
 
-asio::awaitable<Outcome> fetch_and_restart(std::shared_ptr<Site> site, ports::Source leader,
+asio::awaitable<Outcome> fetch_and_restart(std::shared_ptr<LocalServer> local, ports::Source leader,
                                            std::vector<std::string> names) {
-  const auto turn = co_await site->of_slots.turn.take(site->tool_deadline());
+  const auto turn = co_await local->of_slots.turn.take(local->tool_deadline());
   if (!turn) co_return failure("the replication slots are being advanced");
-  const auto connection = co_await connect_to_source(*site, leader, kToCopySlots, site->tool_deadline());
+  const auto connection = co_await connect_to_source(*local, leader, kToCopySlots, local->tool_deadline());
   if (!connection) co_return failure("could not ask the leader for its replication slots: " + connection.error().what);
-  auto files = co_await fetch_logical(**connection, names, site->tool_deadline());
+  auto files = co_await fetch_logical(**connection, names, local->tool_deadline());
   if (!files) co_return failure("could not read the leader's replication slots: " + files.error());
   if (files->empty()) {
     co_return failure(
@@ -300,66 +302,66 @@ asio::awaitable<Outcome> fetch_and_restart(std::shared_ptr<Site> site, ports::So
                     "sync_replication_slots on this standby",
                     leader.name, fmt::join(names, ", ")));
   }
-  const auto are_of_use = co_await are_as_configured(*site, **connection, *files);
+  const auto are_of_use = co_await are_as_configured(*local, **connection, *files);
   if (!are_of_use) co_return are_of_use;
   for (SlotFile& file : *files)
-    file.replaces = std::ranges::count(site->board.now().slots, file.name, &model::PhysicalOrLogicalSlot::name) > 0;
+    file.replaces = std::ranges::count(local->board.now().slots, file.name, &model::PhysicalOrLogicalSlot::name) > 0;
   const auto furthest = std::ranges::max_element(*files, {}, &SlotFile::confirmed);
-  const bool is_complete = co_await has_all_up_to(site, furthest->confirmed);
+  const bool is_complete = co_await has_all_up_to(local, furthest->confirmed);
   if (!is_complete)
     co_return failure(fmt::format(
         "this standby does not have the WAL yet that the consumer of replication slot '{}' has", furthest->name));
-  const auto fetched = co_await fetch_older_wal(*site, **connection, first_needed(*files));
+  const auto fetched = co_await fetch_older_wal(*local, **connection, first_needed(*files));
   if (!fetched) co_return fetched;
-  const auto role = site->board.now().role;
-  const auto upstream = site->configuration.upstream;
-  site->set_state(model::PostgresState::kRestarting);
+  const auto role = local->board.now().role;
+  const auto upstream = local->configuration.upstream;
+  local->set_state(model::PostgresState::kRestarting);
   StopOptions stop{.request = {.mode = ports::StopMode::kFast, .checkpoint_first = true}, .is_restart = true};
-  const auto stopped = co_await stop_server(site, std::move(stop));
+  const auto stopped = co_await stop_server(local, std::move(stop));
   if (!stopped) {
-    site->set_state(model::PostgresState::kRestartFailed);
+    local->set_state(model::PostgresState::kRestartFailed);
     co_return failure(stopped.error().what);
   }
-  auto write = [files = *files, path = site->data_directory()] { return put_in_place(path, files); };
-  const auto written = co_await on_file_thread(site->files, std::move(write));
-  site->board.change([](model::PostgresNode& n) { n.slots_to_copy.clear(); });
+  auto write = [files = *files, path = local->data_directory()] { return put_in_place(path, files); };
+  const auto written = co_await on_file_thread(local->files, std::move(write));
+  local->board.change([](model::PostgresNode& n) { n.slots_to_copy.clear(); });
   StartRequest start{.role = role, .upstream = upstream, .callback = "on_restart"};
-  const auto started = co_await start_server(site, std::move(start));
+  const auto started = co_await start_server(local, std::move(start));
   if (!written) co_return failure("could not write the replication slots: " + written.error());
   co_return started;
 }
 
 }  // namespace
 
-asio::awaitable<Outcome> copy_logical_slots(std::shared_ptr<Site> site, ports::Source leader,
+asio::awaitable<Outcome> copy_logical_slots(std::shared_ptr<LocalServer> local, ports::Source leader,
                                             std::vector<std::string> names) {
-  auto copied = co_await fetch_and_restart(site, std::move(leader), std::move(names));
-  if (!copied) site->journal.event("slot_copy_failed", {{"reason", copied.error().what}});
+  auto copied = co_await fetch_and_restart(local, std::move(leader), std::move(names));
+  if (!copied) local->journal.event("slot_copy_failed", {{"reason", copied.error().what}});
   co_return copied;
 }
 
-asio::awaitable<Outcome> copy_member_slots(Site& site, ports::Source source, std::uint64_t most_wal) {
-  const auto connection = co_await connect_to_source(site, source, kToCopySlots, site.tool_deadline());
+asio::awaitable<Outcome> copy_member_slots(LocalServer& local, ports::Source source, std::uint64_t most_wal) {
+  const auto connection = co_await connect_to_source(local, source, kToCopySlots, local.tool_deadline());
   if (!connection) co_return failure(connection.error().what);
-  auto files = co_await fetch_physical(site, **connection, most_wal);
+  auto files = co_await fetch_physical(local, **connection, most_wal);
   if (!files) co_return failure(files.error());
   if (files->empty()) co_return Outcome();
-  const auto fetched = co_await fetch_older_wal(site, **connection, first_needed(*files));
+  const auto fetched = co_await fetch_older_wal(local, **connection, first_needed(*files));
   if (!fetched) co_return fetched;
-  auto place = [files = std::move(*files), path = site.data_directory()] { return put_in_place(path, files); };
-  co_return outcome_of(co_await on_file_thread(site.files, std::move(place)));
+  auto place = [files = std::move(*files), path = local.data_directory()] { return put_in_place(path, files); };
+  co_return outcome_of(co_await on_file_thread(local.files, std::move(place)));
 }
 
-asio::awaitable<MemberSlots> read_member_slots(Site& site, ports::Source source) {
-  const auto connection = co_await connect_to_source(site, source, kToCopySlots, site.tool_deadline());
+asio::awaitable<MemberSlots> read_member_slots(LocalServer& local, ports::Source source) {
+  const auto connection = co_await connect_to_source(local, source, kToCopySlots, local.tool_deadline());
   if (!connection) co_return std::unexpected(connection.error().what);
-  co_return co_await fetch_physical(site, **connection, std::numeric_limits<std::int64_t>::max());
+  co_return co_await fetch_physical(local, **connection, std::numeric_limits<std::int64_t>::max());
 }
 
-asio::awaitable<Outcome> place_member_slots(Site& site, MemberSlots slots) {
+asio::awaitable<Outcome> place_member_slots(LocalServer& local, MemberSlots slots) {
   if (!slots) co_return failure(slots.error());
-  auto place = [files = std::move(*slots), path = site.data_directory()] { return write_slots(path, files); };
-  co_return outcome_of(co_await on_file_thread(site.files, std::move(place)));
+  auto place = [files = std::move(*slots), path = local.data_directory()] { return write_slots(path, files); };
+  co_return outcome_of(co_await on_file_thread(local.files, std::move(place)));
 }
 
 }  // namespace matriarch::postgres

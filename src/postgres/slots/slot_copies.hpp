@@ -1,6 +1,7 @@
 // Replication slots that another server keeps, put in place as files while this one is down.
 #pragma once
 
+#include "postgres/local_server.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
@@ -16,18 +17,18 @@ struct SlotFile {
 };
 
 // Stops the server, puts the leader's slot files in place, starts it as it was.
-asio::awaitable<Outcome> copy_logical_slots(std::shared_ptr<Site> site, ports::Source leader,
+asio::awaitable<Outcome> copy_logical_slots(std::shared_ptr<LocalServer> local, ports::Source leader,
                                             std::vector<std::string> names);
 
 // Puts the slots of the other members, with the WAL from there on, into data that were copied. A copy has no slot, and
 // one made anew begins too late for a member that is away or behind: that would find no WAL here once this node leads.
 // Slots that are further behind than `most_wal` bytes are left out.
-asio::awaitable<Outcome> copy_member_slots(Site& site, ports::Source source, std::uint64_t most_wal);
+asio::awaitable<Outcome> copy_member_slots(LocalServer& local, ports::Source source, std::uint64_t most_wal);
 
 // The same around pg_rewind, which removes all slots but brings their WAL. They are read before it runs: afterwards the
 // source may be gone.
 using MemberSlots = model::Result<std::vector<SlotFile>>;
-asio::awaitable<MemberSlots> read_member_slots(Site& site, ports::Source source);
-asio::awaitable<Outcome> place_member_slots(Site& site, MemberSlots slots);
+asio::awaitable<MemberSlots> read_member_slots(LocalServer& local, ports::Source source);
+asio::awaitable<Outcome> place_member_slots(LocalServer& local, MemberSlots slots);
 
 }  // namespace matriarch::postgres

@@ -267,16 +267,16 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
 
   RouterService::Units units{
       .router = {program.empty() ? "pgbouncer" : program, service.file("pgbouncer.ini")},
-      .follower = {"--console", service.run_directory(), "--users", service.followed_file("users"), "--own-users",
-                   service.file("users")},
+      .agent = {"--console", service.run_directory(), "--users", service.followed_file("users"), "--own-users",
+                service.file("users")},
       // A reload would not apply these. With them in its unit, a change restarts it.
       .of_router = fmt::format("# Pool: {}. Listens at: {}. Version: {} {}\n{}", to_text(router.pool),
                                router.listen.empty() ? "*" : router.listen, version, router.package, kOfPoolerUnit),
-      .follower_ends_connections = version < 12400};
-  if (is_guarded) units.follower.insert(units.follower.end(), {"--pool", std::string(to_text(router.pool))});
+      .agent_ends_connections = version < 12400};
+  if (is_guarded) units.agent.insert(units.agent.end(), {"--pool", std::string(to_text(router.pool))});
   if (given.contains("authority_of_servers")) {
     service.write("authority.crt", text_at(given, "authority_of_servers"));
-    units.follower.insert(units.follower.end(), {"--ca-file", service.file("authority.crt")});
+    units.agent.insert(units.agent.end(), {"--ca-file", service.file("authority.crt")});
   }
   service.run(units, router);
   change_lists(*this,

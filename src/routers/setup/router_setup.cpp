@@ -47,11 +47,11 @@ void set_up_haproxy(RouterService& service, std::string program, const Router& r
   const std::string pid = service.run_directory() + "/pid";
   RouterService::Units units{
       .router = {program, "-W", "-f", service.followed_file(), "-p", pid},
-      .follower = {"--reload", fmt::format("[ ! -e {0} ] || kill -USR2 $(cat {0})", pid), "--unprivileged"},
+      .agent = {"--reload", fmt::format("[ ! -e {0} ] || kill -USR2 $(cat {0})", pid), "--unprivileged"},
       .of_router = fmt::format("ExecReload={}\nExecReload=/bin/kill -USR2 $MAINPID\nSuccessExitStatus=143\n",
                                unit_line({program, "-c", "-q", "-f", service.followed_file()})),
-      .follower_ends_connections = true};
-  if (!router.lag.empty()) units.follower.insert(units.follower.end(), {"--lag", router.lag});
+      .agent_ends_connections = true};
+  if (!router.lag.empty()) units.agent.insert(units.agent.end(), {"--lag", router.lag});
   service.run(units, router);
 }
 
@@ -186,7 +186,7 @@ void start_router(const PoolerSetup& pooler, const RouteOptions& options, bool i
       if (!pooler.changes.is_dry_run()) await_primary_behind(pooler.members.client, service, router);
       return;
     case RouterKind::kDirect:
-      return service.run({.router = {}, .follower = {}, .follower_ends_connections = true}, router);
+      return service.run({.router = {}, .agent = {}, .agent_ends_connections = true}, router);
   }
 }
 

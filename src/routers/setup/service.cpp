@@ -141,7 +141,7 @@ bool RouterService::write(std::string_view name, const std::string& text) {
 }
 
 // The follower's command line. It needs no login, and no file of a node.
-std::vector<std::string> RouterService::follower_line(const Units& units, const model::Router& router) {
+std::vector<std::string> RouterService::agent_line(const Units& units, const model::Router& router) {
   const auto cluster = routed_members(*client_.read(cluster_), cluster_);
   if (cluster.members.empty()) throw Failure{"no member has told its addresses: does a node run?"};
   if (read("members.json").empty()) write("members.json", members_document(cluster));
@@ -166,7 +166,7 @@ std::vector<std::string> RouterService::follower_line(const Units& units, const 
   if (router.is_only_for_its_host() && router.address.host != router.listen)
     line.insert(line.end(), {"--listen", router.address.host});
   for (const std::string& network : router.clients) line.insert(line.end(), {"--clients", network});
-  line.insert(line.end(), units.follower.begin(), units.follower.end());
+  line.insert(line.end(), units.agent.begin(), units.agent.end());
   return line;
 }
 
@@ -192,10 +192,10 @@ void RouterService::try_ending_connections(const Units& units) const {
 void RouterService::run(const Units& units, const model::Router& router) {
   if (is_in_pod()) {
     write("router.sh", script_for(units.router));
-    write("follower.sh", script_for(follower_line(units, router)));
+    write("follower.sh", script_for(agent_line(units, router)));
     return;
   }
-  if (units.follower_ends_connections) try_ending_connections(units);
+  if (units.agent_ends_connections) try_ending_connections(units);
   const auto put_unit = [&](const std::string& unit, const std::string& description,
                             const std::vector<std::string>& command, const std::string& more) {
     return put(unit_file(unit),
@@ -204,20 +204,20 @@ void RouterService::run(const Units& units, const model::Router& router) {
                            fmt::arg("command", unit_line(command)), fmt::arg("more", more)),
                0644);
   };
-  const std::string follower = name() + "-follower";
-  const bool has_new_follower =
-      put_unit(follower, fmt::format("Keeps {} true to cluster {}", program_, cluster_), follower_line(units, router),
+  const std::string agent = name() + "-follower";
+  const bool has_new_agent =
+      put_unit(agent, fmt::format("Keeps {} true to cluster {}", program_, cluster_), agent_line(units, router),
                fmt::format("StateDirectory={}\n{}", name(),
-                           units.follower_ends_connections ? "AmbientCapabilities=CAP_NET_ADMIN\n" : ""));
+                           units.agent_ends_connections ? "AmbientCapabilities=CAP_NET_ADMIN\n" : ""));
   const bool has_new_router = !units.router.empty() &&
                               put_unit(name(), fmt::format("{} for cluster {}", program_, cluster_), units.router,
                                        fmt::format("{}RuntimeDirectory={}\nKillMode=mixed\n", units.of_router, name()));
   // The router is not to start on what the follower before has written.
-  if (has_new_follower && has_new_router && !changes_.is_dry_run()) must(host::remove(followed_file()));
-  bring_up(follower, has_new_follower || has_new_files_);
+  if (has_new_agent && has_new_router && !changes_.is_dry_run()) must(host::remove(followed_file()));
+  bring_up(agent, has_new_agent || has_new_files_);
   for (auto wait = client_.waiting(std::chrono::seconds(20), model::Milliseconds(100));
        !changes_.is_dry_run() && !system::exists(followed_file());) {
-    if (!wait.again()) throw Failure{fmt::format("the follower writes no file. Why: journalctl -u {}", follower)};
+    if (!wait.again()) throw Failure{fmt::format("the follower writes no file. Why: journalctl -u {}", agent)};
   }
   if (units.router.empty()) return;
   if (has_new_files_ && !has_new_router && host::is_active(name()))

@@ -37,9 +37,9 @@ class RouterService {
   bool write(std::string_view name, const std::string& text);
 
   struct Units {
-    std::vector<std::string> router, follower;  // command lines; the follower's are options of `generate`
-    std::string of_router = {};                 // more lines of its section [Service]
-    bool follower_ends_connections = false;
+    std::vector<std::string> router, agent;  // command lines; the follower's are options of `generate`
+    std::string of_router = {};              // more lines of its section [Service]
+    bool agent_ends_connections = false;
   };
   // Both run afterwards, with the files as they are now. A router is reloaded; it restarts only for another unit.
   void run(const Units& units, const model::Router& router);
@@ -47,7 +47,7 @@ class RouterService {
 
  private:
   bool put(const std::string& path, const std::string& text, mode_t mode);
-  std::vector<std::string> follower_line(const Units& units, const model::Router& router);
+  std::vector<std::string> agent_line(const Units& units, const model::Router& router);
   void try_ending_connections(const Units& units) const;
   void bring_up(const std::string& unit, bool is_outdated);
 

@@ -14,7 +14,7 @@
 #include "model/json_merge.hpp"
 #include "model/json_text.hpp"
 #include "model/quantity.hpp"
-#include "operations/tables/kinds.hpp"
+#include "operations/machines/kinds.hpp"
 #include "system/command.hpp"
 #include "system/file.hpp"
 

@@ -28,9 +28,9 @@ const std::vector<Way> kWays{
     {"Waiting", R"((this_thread::|(context|client)_?\.)sleep_for\(|\b(usleep|nanosleep)\()", "context.sleep_for(1s);",
      ".*",
      "system/wait|"
-     "ctl/(commands/(events|logs)|showing/watch)|routers/follower|"  // loops without an end
-     "operations/steps/(backup/pgbackrest|restore/recovery)|"        // a pause before another attempt
-     "pod/follower|"                                                 // for a reload, of which nothing tells
+     "ctl/(commands/(events|logs)|showing/watch)|routers/router_agent|"  // loops without an end
+     "operations/steps/(backup/pgbackrest|restore/recovery)|"            // a pause before another attempt
+     "pod/reconciler|"                                                   // for a reload, of which nothing tells
      "runtime/(guarded_postmaster|journal)|system/interface_address"},
     {"BlockingOnACoroutine", R"(\.run_one\(\))", "while (!result) io.run_one();", ".*",
      "net/blocking|"

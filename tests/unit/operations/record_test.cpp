@@ -5,8 +5,8 @@
 #include <random>
 
 #include "checks/operation.hpp"
-#include "operations/tables/manual.hpp"
-#include "operations/tables/next.hpp"
+#include "operations/machines/manual.hpp"
+#include "operations/machines/next.hpp"
 
 namespace matriarch::operations {
 namespace {
@@ -78,13 +78,13 @@ TEST(Record, IsReadAsItWasWrittenAtEveryRow) {
     operation.members = {{"a", "http://a:8008"}, {"b", ""}};
     operation.checkpoint = {0x1'0300'0028};
     operation.say("l'été\n\"100 %\"");
-    for (const Stage& stage : table_of(operation).stages) {
+    for (const Stage& stage : machine_of(operation).stages) {
       for (const Row& row : stage.rows.rows) {
         operation.way = stage.way;
         operation.phase = stage.phase;
         operation.row = row.name;
         EXPECT_EQ(write_record(read_text(json::serialize(write_record(operation)))), write_record(operation));
-        EXPECT_EQ(table_of(operation).find(stage.way, stage.phase), &stage);
+        EXPECT_EQ(machine_of(operation).find(stage.way, stage.phase), &stage);
         EXPECT_EQ(std::ranges::count(stage.rows.rows, row.name, &Row::name), 1) << row.name;
       }
     }
@@ -155,13 +155,13 @@ TEST(Record, WithAnyValueUnderAnyKeyIsReadOrRefused) {
   }
 }
 
-TEST(Tables, ArePrintedWithEveryPhase) {
+TEST(Machines, ArePrintedWithEveryPhase) {
   const std::string text = tables_in_markdown();
   for (const Operation& operation : one_of_each_kind()) {
     const auto begin = text.find(fmt::format("\n## {}\n", operation.name()));
     ASSERT_NE(begin, std::string::npos) << operation.name();
     const std::string section = text.substr(begin, text.find("\n## ", begin + 1) - begin);
-    for (const Stage& stage : table_of(operation).stages)
+    for (const Stage& stage : machine_of(operation).stages)
       EXPECT_THAT(section, HasSubstr(fmt::format(" | {} | ", stage.says))) << operation.name();
   }
 }

@@ -1,6 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "operations/tables/next.hpp"
+#include "operations/machines/next.hpp"
 
 namespace matriarch::operations {
 namespace {
@@ -30,7 +30,7 @@ bool ends_with(const Reports& reports) {
   operation.way = Way::kForward;
   operation.phase = Phase::kRoll;
   for (int i = 0; i < 5 && operation.state == State::kRunning; ++i)
-    operation = next(table_of(operation), operation, reports).operation;
+    operation = next(machine_of(operation), operation, reports).operation;
   return operation.state != State::kRunning;
 }
 
@@ -53,7 +53,7 @@ bool takes_down(const std::string& due, const char* more_of_standby) {
   operation.way = Way::kForward;
   operation.phase = Phase::kRoll;
   for (int i = 0; i < 12 && operation.state == State::kRunning; ++i) {
-    operation = next(table_of(operation), operation, reports).operation;
+    operation = next(machine_of(operation), operation, reports).operation;
     if (!std::get<RollingRestart>(operation.kind).done.empty()) return true;
   }
   return false;

@@ -7,8 +7,8 @@
 #include "model/masks.hpp"
 #include "model/member_view.hpp"
 #include "operations/driver/record.hpp"
-#include "operations/tables/next.hpp"
-#include "operations/tables/site_pair.hpp"
+#include "operations/machines/next.hpp"
+#include "operations/machines/site_pair.hpp"
 #include "store/layout/public_view.hpp"
 
 namespace matriarch::operations {
@@ -101,7 +101,7 @@ class ModelMove {
     while (operation_.state == State::kRunning) {
       reports.by_member = by_member_;
       reports.waited = std::chrono::duration_cast<model::Milliseconds>(now_ - row_began_at_);
-      Move move = next(table_of(operation_), operation_, reports);
+      Move move = next(machine_of(operation_), operation_, reports);
       operation_ = std::move(move.operation);
       if (move.order) return move.order;
       by_member_.clear();
@@ -125,7 +125,7 @@ class ModelMove {
       if (turns) operation_ = after({.what = Word::What::kRollback}, operation_, reports);
       if (turns || at->second == Fault::kDriverLost) {
         operation_ = read_record(write_record(operation_)).value_or(Operation());
-        const Stage* stage = table_of(operation_).find(operation_.way, operation_.phase);
+        const Stage* stage = machine_of(operation_).find(operation_.way, operation_.phase);
         if (stage != nullptr && stage->begins_anew) operation_.row.clear();
         by_member_.clear();
         goes_on = false;

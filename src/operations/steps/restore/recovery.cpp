@@ -13,7 +13,7 @@
 #include "operations/steps/restore/backup_configuration.hpp"
 #include "operations/steps/restore/inheritance.hpp"
 #include "postgres/files/data_directory.hpp"
-#include "postgres/files/site_files.hpp"
+#include "postgres/files/local_files.hpp"
 #include "postgres/files/stand_ins.hpp"
 #include "postgres/files/tablespaces.hpp"
 #include "postgres/formats/history_file.hpp"
@@ -122,7 +122,7 @@ void take_over_files(const Node& node, const fs::path& fetched) {
   // The configuration may name them by their final path, too.
   for (const fs::path& entry : std::vector<fs::path>(fs::directory_iterator(fetched), {})) {
     const fs::path name = entry.filename(), place = node.data() / name;
-    if (!postgres::is_file_of_site(name.native()) || name == kConfigurationOfBackup ||
+    if (!postgres::is_local_file(name.native()) || name == kConfigurationOfBackup ||
         fs::exists(fs::symlink_status(place)))
       continue;
     fs::rename(entry, place);

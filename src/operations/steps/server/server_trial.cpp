@@ -3,9 +3,9 @@
 #include <unistd.h>
 
 #include "operations/steps/places.hpp"
-#include "operations/steps/server/local_site.hpp"
+#include "operations/steps/server/server_control.hpp"
 #include "postgres/configuration/configure.hpp"
-#include "postgres/files/site_files.hpp"
+#include "postgres/files/local_files.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
@@ -56,15 +56,15 @@ void ServerTrial::clear() const {
 
 void ServerTrial::write_configuration() const {
   const postgres::ConfigPaths real = node_.config_paths();
-  postgres::link_site_files(node_.data(), server_.data);
-  postgres::link_site_files(node_.data().parent_path(), server_.data.parent_path());
-  postgres::link_site_files(real.config_directory, server_.data);
+  postgres::link_local_files(node_.data(), server_.data);
+  postgres::link_local_files(node_.data().parent_path(), server_.data.parent_path());
+  postgres::link_local_files(real.config_directory, server_.data);
   must(system::write_atomically(server_.data / "postgresql.auto.conf", postgres::read_config(real.auto_conf())));
   const Node moved = moved_into(server_.data, server_.bin_dir, node_);
-  LocalSite local(moved);
-  local.site()->directory = postgres::look_at(server_.data);
-  must(local.finish(postgres::learn_version(*local.site())));
-  must(local.finish(postgres::write_configuration(*local.site(), model::PostgresRole::kPrimary, true)));
+  ServerControl local(moved);
+  local.server()->directory = postgres::look_at(server_.data);
+  must(local.finish(postgres::learn_version(*local.server())));
+  must(local.finish(postgres::write_configuration(*local.server(), model::PostgresRole::kPrimary, true)));
 }
 
 std::string ServerTrial::value_of(const std::string& parameter) const {

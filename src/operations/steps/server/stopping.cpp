@@ -2,24 +2,25 @@
 
 #include <sys/wait.h>
 
-#include "operations/steps/server/local_site.hpp"
+#include "operations/steps/server/server_control.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/health/observe.hpp"
 #include "postgres/lifecycle/postmaster.hpp"
 #include "postgres/lifecycle/stop.hpp"
+#include "postgres/local_server.hpp"
 
 namespace matriarch::operations {
 namespace {
 
 // False: no server runs.
-boost::asio::awaitable<bool> watch_server(std::shared_ptr<postgres::Site> site) {
-  co_await postgres::look_at_directory(*site);
-  postgres::Found found = co_await postgres::look_for_postmaster(*site);
-  if (!found.postmaster || !postgres::follow_postmaster(site, *found.postmaster)) co_return false;
-  found.file.major_version = site->major_version();
-  site->session.point_to(postgres::local_conninfo(*site->settings, found.file, "stop"));
-  const auto answered = co_await postgres::query_status(site, postgres::deadline_in(std::chrono::seconds(2)));
-  if (!answered) site->warn("the server is stopped without knowing its clients: " + answered.error().what);
+boost::asio::awaitable<bool> watch_server(std::shared_ptr<postgres::LocalServer> local) {
+  co_await postgres::look_at_directory(*local);
+  postgres::Found found = co_await postgres::look_for_postmaster(*local);
+  if (!found.postmaster || !postgres::follow_postmaster(local, *found.postmaster)) co_return false;
+  found.file.major_version = local->major_version();
+  local->session.point_to(postgres::local_conninfo(*local->settings, found.file, "stop"));
+  const auto answered = co_await postgres::query_status(local, postgres::deadline_in(std::chrono::seconds(2)));
+  if (!answered) local->warn("the server is stopped without knowing its clients: " + answered.error().what);
   co_return true;
 }
 
@@ -44,15 +45,15 @@ void stop_server(const fs::path& bin_dir, const fs::path& data, const std::strin
 }
 
 void stop_promptly(const Node& node, const Words& members, const std::function<void()>& last_act) {
-  LocalSite local(node);
+  ServerControl local(node);
   const auto cluster = std::make_shared<model::Cluster>();
   for (const std::string& name : members) cluster->members.try_emplace(model::MemberName(name));
-  local.site()->cluster = cluster;
-  if (local.finish(watch_server(local.site()))) {
+  local.server()->cluster = cluster;
+  if (local.finish(watch_server(local.server()))) {
     last_act();
     postgres::StopOptions options;
     options.request.leaves_archiving = true;
-    const auto stopped = local.finish(postgres::stop_server(local.site(), std::move(options)));
+    const auto stopped = local.finish(postgres::stop_server(local.server(), std::move(options)));
     if (!stopped) throw Failure(stopped.error().what);
   }
   stop_server(node.bin_dir(), node.data());  // only clears what a killed server has left

@@ -3,7 +3,7 @@
 #include <boost/algorithm/string/replace.hpp>
 
 #include "operations/steps/places.hpp"
-#include "operations/steps/server/local_site.hpp"
+#include "operations/steps/server/server_control.hpp"
 #include "operations/steps/server/stopping.hpp"
 #include "operations/steps/steps.hpp"
 #include "operations/steps/upgrade/upgrade_files.hpp"
@@ -47,8 +47,8 @@ void take_base_backup(const Upgrade& upgrade, const fs::path& bin_dir, const Ser
                               : upgrade.node.store.leader_url;
   const auto login = postgres::source_conninfo(settings, {.conn_url = url}, settings.postgresql.replication);
   if (!login) throw Failure("there is no primary to copy from: see `status`");
-  LocalSite local(upgrade.node);
-  const postgres::HandedConninfo handed = must(local.finish(postgres::hand_to_tool(*local.site(), *login)));
+  ServerControl local(upgrade.node);
+  const postgres::HandedConninfo handed = must(local.finish(postgres::hand_to_tool(*local.server(), *login)));
   remove_ours(into);
   remove_ours(upgrade.new_wal());
   postgres::BaseBackup copy{.source = handed.text,

@@ -1,0 +1,29 @@
+// The tables, and what commands need to know of their kinds.
+#pragma once
+
+#include "operations/machines/state_machine.hpp"
+
+namespace matriarch::operations {
+
+StateMachine rolling_machine();
+StateMachine restore_machine();
+StateMachine upgrade_machine();
+StateMachine backup_machine();
+StateMachine rotation_machine();
+StateMachine store_move_machine();
+StateMachine import_machine();
+StateMachine renewal_machine();
+StateMachine site_move_machine();
+StateMachine site_follow_machine();
+
+// "15.7" -> 150007; 0: no such version.
+std::int64_t version_number(const std::string& text);
+// "the restore point named 'x'", a time, a position.
+std::string target_text(const RecoveryTarget& target);
+// The store that this section of a member's file configures.
+model::StoreKind kind_of_section(const std::string& section);
+
+// Throws Failure if another member serves as the primary.
+void require_host_of_restore(const model::Cluster& cluster, const std::string& member);
+
+}  // namespace matriarch::operations
