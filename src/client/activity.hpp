@@ -11,12 +11,12 @@ namespace matriarch::client {
 
 struct MemberActivity {
   const MemberFacts* member = nullptr;
-  model::Result<model::Activity> activity;  // the error follows the member's name
+  model::Result<model::Activity> activity;  // an error reads as a sentence after the member's name
 };
 
 enum class Asker { kAnybody, kWithLogin };
 
-// The leader first. It points into `facts`. The steps are made out for this cluster.
+// Returns the leader first. The result points into `facts`, and its advice is filled in for this cluster.
 std::vector<MemberActivity> gather_activity(Client& client, const Facts& facts, Asker asker);
 
 }  // namespace matriarch::client

@@ -6,9 +6,9 @@
 
 namespace matriarch::client {
 
-// `variable` reads the environment; empty: not set.
+// `variable` reads an environment variable, and returns "" if it is not set.
 std::string actor_in(const std::function<std::string(const char*)>& variable);
-// By the environment of this process.
+// The same, from the environment of this process.
 std::string own_actor();
 
 }  // namespace matriarch::client

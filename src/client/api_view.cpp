@@ -29,7 +29,7 @@ std::string connection_url(const json::object& row) {
   return fmt::format("postgres://{}:{}/postgres", model::bracketed(host), json::serialize(*port));
 }
 
-// GET /cluster names one state: the server's, or how it replicates.
+// GET /cluster has a single state, which is either the server's state or its replication state.
 void put_state(const json::object& row, json::object& member) {
   const std::string state = text_at(row, "state");
   const bool replicates = state == "streaming" || state == "in archive recovery";
@@ -52,7 +52,8 @@ json::object member_of(const json::object& row) {
   return member;
 }
 
-// GET /cluster does not tell the leader's position, only each standby's position and lag. Their sum is the leader's.
+// GET /cluster does not report the leader's position, only each standby's position and lag. Their sum is the leader's
+// position.
 model::Lsn position_of_leader(const json::object& row) {
   const auto lsn = model::parse_lsn(text_at(row, "lsn"));
   const auto lag = model::field_at<std::optional<std::uint64_t>>(row, "lag");

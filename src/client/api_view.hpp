@@ -1,5 +1,5 @@
-// The cluster as any member's REST API shows it to everybody: for users who may read neither a node's configuration nor
-// its store.
+// The cluster as the public endpoints of a member's REST API show it. This serves users who can read neither a node's
+// configuration nor its store.
 #pragma once
 
 #include <boost/json.hpp>
@@ -13,7 +13,7 @@ struct ApiDocuments {
   boost::json::array history;                    // GET /history
 };
 
-// What the store holds, as far as it can be known from these.
+// Reconstructs the store's records from these documents, as far as possible.
 store::layout::Records records_of(const ApiDocuments& documents);
 
 }  // namespace matriarch::client

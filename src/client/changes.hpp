@@ -1,4 +1,4 @@
-// What work that can be repeated has changed on a host, or would.
+// Records what an idempotent procedure has changed on a host or, in a dry run, would change.
 #pragma once
 
 #include <functional>
@@ -9,14 +9,14 @@
 
 namespace matriarch::client {
 
-// Each is said when it is done.
+// Each change is reported once it is made.
 class Changes {
  public:
   Changes(Client& client, bool is_dry_run) : client_(client), is_dry_run_(is_dry_run) {}
   bool is_dry_run() const { return is_dry_run_; }
   // `what` is imperative: "write FILE".
   void make(const std::string& what, const std::function<void()>& work);
-  void note(const std::string& what);  // of one that is made already
+  void note(const std::string& what);  // records a change that is already made
   const std::vector<std::string>& all() const { return all_; }
 
  private:

@@ -86,7 +86,7 @@ std::string Client::cluster_name(const std::optional<std::string>& given) const 
 }
 
 ports::Store& Client::store(const std::string& cluster) {
-  if (!api_url_.empty()) throw Failure{fmt::format("this changes the store, which {} does not do for you: run it as root or postgres, or name a node's configuration with -c", api_url_)};
+  if (!api_url_.empty()) throw Failure{fmt::format("this command writes to the store, which is not possible through {}: run it as root or postgres, or name a node's configuration file with -c", api_url_)};
   auto& store = stores_[cluster];
   if (store) return *store;
   model::Settings settings = settings_;
@@ -100,7 +100,7 @@ ports::Store& Client::store(const std::string& cluster) {
 ports::Store& Client::next_store() {
   if (next_store_) return *next_store_;
   look_for_next_store();
-  if (!next_settings_) throw Failure{"this command's configuration has no next_store: run it with the file of a member, on its host"};
+  if (!next_settings_) throw Failure{"the configuration has no next_store: run this command on a member's host, with that member's configuration file"};
   auto opened = world_.open_store(io_.get_executor(), *next_settings_);
   if (!opened) throw Failure{opened.error()};
   next_store_ = std::move(*opened);
@@ -139,9 +139,9 @@ std::string Client::key_prefix(const std::string& cluster) const {
 }
 
 StoreOperations Client::embedded_store() const {
-  if (asks_member()) throw Failure{"run this as root or postgres, who may read the node's configuration"};
+  if (asks_member()) throw Failure{"this command needs the node's configuration: run it as root or postgres"};
   if (!settings_.uses_embedded_store() || !world_.open_embedded) {
-    throw Failure{fmt::format("This configuration uses {}, which has tools of its own{}. `store` is for the embedded store: the section 'embedded'", store_kind(),
+    throw Failure{fmt::format("This configuration uses {}, which is managed with its own tools{}. `store` works only with the embedded store (the section 'embedded')", store_kind(),
                               store_kind().starts_with("etcd") ? " (etcdctl)" : "")};
   }
   return world_.open_embedded(settings_);
@@ -167,7 +167,7 @@ std::string Client::scope_told_by_member() {
     const auto status = object_in(call({.api_url = api_url_, .endpoint = "patroni", .timeout = store_timeout()}));
     scope = model::text_at(model::object_at(status, "patroni"), "scope");
   }
-  if (scope.empty()) throw Failure{fmt::format("{} does not say which cluster it is of: {}", api_url_, describe(answer))};
+  if (scope.empty()) throw Failure{fmt::format("could not get the cluster name from {}: {}", api_url_, describe(answer))};
   return scope;
 }
 
@@ -177,8 +177,8 @@ ports::StoreResult<std::shared_ptr<const model::Cluster>> Client::ask_member(con
     if (!cluster.empty() && scope != cluster) throw Failure{fmt::format("{} is a member of \"{}\", not of \"{}\"", api_url_, scope, cluster)};
   };
   const auto no_answer = [](const CallResult& answer) {
-    if (answer && answer->status == 503) return std::unexpected(ports::StoreError{.what = "the member that was asked does not reach it"});
-    return std::unexpected(ports::StoreError{.what = describe(answer) + (answer ? "" : "; does the service of that node run?")});
+    if (answer && answer->status == 503) return std::unexpected(ports::StoreError{.what = "that member cannot reach the store"});
+    return std::unexpected(ports::StoreError{.what = describe(answer) + (answer ? "" : "; is Matriarch running on that node?")});
   };
   const auto whole = call({.api_url = api_url_, .endpoint = "matriarch/cluster", .timeout = store_timeout(), .with_login = asks_for_secrets_});
   if (!whole) return no_answer(whole);
@@ -205,8 +205,8 @@ void Client::check_known(const std::string& cluster, const model::Cluster& found
   if (is_there || !strict_ || settings_.scope.empty() || cluster == settings_.scope) return;
   const auto own = try_read(settings_.scope);
   const bool is_member = own && (*own)->find(model::MemberName(cluster)) != nullptr;
-  const std::string hint = is_member ? fmt::format("\"{}\" is a member, and this command takes the name of its cluster: \"{}\"", cluster, settings_.scope)
-                                     : fmt::format("there is no cluster \"{}\" in {}. That of this configuration is \"{}\"", cluster, store_kind(), settings_.scope);
+  const std::string hint = is_member ? fmt::format("\"{}\" is a member name, but this command takes the cluster name: \"{}\"", cluster, settings_.scope)
+                                     : fmt::format("there is no cluster \"{}\" in {}. The configured cluster is \"{}\"", cluster, store_kind(), settings_.scope);
   if (!allows_unknown_cluster_) throw Failure{hint};
   warn("{}", hint);
 }
@@ -219,8 +219,8 @@ ports::StoreResult<std::shared_ptr<const model::Cluster>> Client::try_read(const
     if (auto moved = follow_move(view.has_value())) return moved;
   }
   if (view && (*view)->is_closed()) {
-    return std::unexpected(ports::StoreError{ports::StoreFailure::kConflict, next_settings_ ? "the cluster is between two stores: the members' logs say what they wait for"
-                                                                                          : "the cluster has moved to another store: use a member's configuration"});
+    return std::unexpected(ports::StoreError{ports::StoreFailure::kConflict, next_settings_ ? "the cluster is moving to another store: the members' logs show what they are waiting for"
+                                                                                          : "the cluster has moved to another store: use a member's configuration file"});
   }
   if (!view) view.error().what = said_plainly(settings_, std::move(view.error().what), why_node_ended());
   return view;
@@ -236,9 +236,9 @@ std::shared_ptr<const model::Cluster> Client::read(const std::string& cluster) {
 static CallResult with_advice(CallResult answer, bool asks_member) {
   if (!asks_member) return answer;
   if (answer && answer->status == 401)
-    answer->body += ": run this as root or postgres, who may read the login; without a node set PATRONI_CTL_USERNAME and PATRONI_CTL_PASSWORD";
+    answer->body += ": run this command as root or postgres, who can read the API credentials; on a host without a node, set PATRONI_CTL_USERNAME and PATRONI_CTL_PASSWORD";
   if (!answer && answer.error().certificate == net::CertificateFault::kUnknownAuthority)
-    answer.error().what += "; PATRONI_CTL_CACERT names the cluster's authority.crt";
+    answer.error().what += "; set PATRONI_CTL_CACERT to the cluster's CA certificate (authority.crt)";
   return answer;
 }
 
@@ -254,7 +254,7 @@ std::vector<CallResult> Client::call_all(std::vector<Call> calls) {
   std::size_t missing = calls.size();
   for (std::size_t i = 0; i < calls.size(); ++i) {
     asio::co_spawn(io_, calls_->call(std::move(calls[i])), [&, i](std::exception_ptr thrown, CallResult result) {
-      if (thrown) result = std::unexpected(net::NetError{.failure = net::NetFailure::kProtocol, .what = "the call failed"});
+      if (thrown) result = std::unexpected(net::NetError{.failure = net::NetFailure::kProtocol, .what = "the request failed"});
       answers[i] = std::move(result);
       --missing;
     });

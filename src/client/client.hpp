@@ -1,4 +1,4 @@
-// Reaches a cluster: by the store of a configuration, or by the API of one member. Its calls block.
+// Connects to a cluster through the store of a configuration, or through the API of one member. Its calls block.
 #pragma once
 
 #include <fmt/format.h>
@@ -30,27 +30,27 @@ using model::must;
 
 class Client {
  public:
-  // `program` is the name by which it was called. Under Patroni's names it behaves as patronictl.
+  // `program` is the name by which the program was invoked. Under Patroni's names it behaves as patronictl.
   Client(std::string program, const World& world, GlobalOptions options, Operator person);
   ~Client();
 
   // Reads the configuration; throws Failure.
   void load();
-  // That of a file that this command has written.
+  // Reads the configuration from a file that this command has written.
   void load(const std::string& file);
-  // That of a service, with its environment in place of the operator's.
+  // Reads the configuration of a service, with the service's environment in place of the operator's.
   void load(const settings::LocalSource& source);
   const model::Settings& settings() const { return settings_; }
-  // As it is written, read anew.
+  // Reads the local configuration again, and returns it as it is written.
   settings::Loaded local_configuration() const;
   const std::string& program() const { return program_; }
   void only_look() { is_dry_run_ = true; }
   bool is_dry_run() const { return is_dry_run_; }
-  // How a command that is suggested begins, so that it finds the same cluster: "matriarch -c /etc/matriarch.yml".
+  // The prefix of a suggested command, so that it finds the same cluster: "matriarch -c /etc/matriarch.yml".
   std::string invocation() const;
   // The same for advice, which may be for another host.
   checks::Program program_in_advice() const;
-  // A refusal by a member makes the exit code 1.
+  // Whether a member's refusal makes the exit code 1.
   bool strict() const { return strict_; }
   model::WallTime wall_now() const { return world_.wall_now(); }
   const std::map<std::string, std::string>& environment() const { return world_.environment; }
@@ -67,37 +67,39 @@ class Client {
   std::shared_ptr<const model::Cluster> read(const std::string& cluster);
   ports::StoreResult<std::shared_ptr<const model::Cluster>> try_read(const std::string& cluster);
   ports::Store& store(const std::string& cluster);
-  // The one that next_store names, by the configuration as it is now. Reads follow the cluster there. Throws Failure.
+  // The store that next_store names in the current configuration. Reads follow the cluster when it moves there. Throws
+  // Failure.
   ports::Store& next_store();
   model::Milliseconds store_timeout() const;
   std::string store_kind() const;
-  // A member's API stands for the store.
+  // Whether a member's API is used in place of the store.
   bool asks_member() const { return !api_url_.empty(); }
-  // That member runs Patroni or an earlier version, and the last read lacks what only the store has.
+  // Whether that member runs Patroni or an earlier version, so that the last read lacks what only the store has.
   bool sees_only_part() const { return sees_only_part_; }
   const std::string& api_url() const { return api_url_; }
   // "/service/orders/".
   std::string key_prefix(const std::string& cluster) const;
-  // Throws Failure when the configuration is of another store.
+  // Throws Failure when the configuration names another store.
   StoreOperations embedded_store() const;
-  // What it says of itself; nothing when the configuration is of another store. Never throws for what does not answer.
+  // The embedded store's status, or nothing when the configuration names another store. An unreachable store is
+  // reported in the result, and never thrown.
   std::optional<StoreMembers> store_members() const;
 
   CallResult call(Call call);
   // For a coroutine.
   boost::asio::awaitable<CallResult> begin_call(Call call);
-  // All at once; results in the order of the calls.
+  // Makes all calls concurrently. The results are in the order of the calls.
   std::vector<CallResult> call_all(std::vector<Call> calls);
-  // Throws Failure where a cluster of that name is not in the store, and names the one that is.
+  // Throws Failure if the store has no cluster of that name. The message names the configured cluster.
   void check_known(const std::string& cluster, const model::Cluster& found);
-  // From now on that is a hint on stderr, and the cluster an empty one: scripts poll for a cluster that is being made.
+  // Makes an unknown cluster read as empty, with a hint on stderr: scripts poll for a cluster that is being created.
   void allow_unknown_cluster() { allows_unknown_cluster_ = true; }
-  // From now on the member that stands for the store is read with the login, so that an admin gets no masks.
+  // Makes reads through a member's API send credentials, so that an admin sees unmasked values.
   void ask_for_secrets() { asks_for_secrets_ = true; }
-  // It informs the operator, and calls that are under way go on during its pauses.
+  // The wait reports progress to the operator. Calls that are in flight continue during its pauses.
   system::Wait waiting(model::Milliseconds limit, model::Milliseconds pause);
-  void sleep_for(model::Milliseconds duration);  // between the rounds of what has no end
-  // With what every connection of this tool has.
+  void sleep_for(model::Milliseconds duration);  // between the rounds of an endless loop
+  // These add the options that every connection of this tool has.
   std::expected<StatementAnswer, StatementFailure> run_statement(std::map<std::string, std::string> conninfo,
                                                                  const std::string& sql,
                                                                  std::optional<bool> in_recovery);
@@ -109,7 +111,7 @@ class Client {
     return net::result_of(io_, std::move(work));
   }
 
-  // Each says one line, or several, to the operator.
+  // Each reports one or more lines to the operator.
   template <typename... Args>
   void tell(fmt::format_string<Args...> text, Args&&... args) const {
     operator_.hears_outcome(fmt::format(text, std::forward<Args>(args)...));

@@ -76,9 +76,9 @@ settings::LocalSource find_source(const GlobalOptions& options, const settings::
 // Patroni's words first: scripts may look for them.
 std::string where_it_was_looked_for(const settings::Environment& environment, bool patroni_name) {
   if (const auto nodes = host::existing_nodes(); !patroni_name && nodes.size() > 1)
-    return fmt::format(" This host has several nodes. Name one with -c FILE or MATRIARCH_CONFIG_FILE: {}", fmt::join(nodes, ", "));
-  const char* beginning = patroni_name ? "" : "\nNo node on this host yet? `matriarch create` makes a cluster, `matriarch join` joins one, and `-d https://HOST:8008` asks one";
-  return fmt::format(" Name a file with -c FILE{}; looked at {} and PATRONI_* variables{}", patroni_name ? "" : " or MATRIARCH_CONFIG_FILE",
+    return fmt::format(" This host has several nodes. Select one with -c FILE or MATRIARCH_CONFIG_FILE: {}", fmt::join(nodes, ", "));
+  const char* beginning = patroni_name ? "" : "\nIf this host has no node yet, run `matriarch create` for a new cluster or `matriarch join` for an existing one, or query a remote cluster with `-d https://HOST:8008`";
+  return fmt::format(" Specify a file with -c FILE{}; searched {} and the PATRONI_* variables{}", patroni_name ? "" : " or MATRIARCH_CONFIG_FILE",
                      fmt::join(usual_files(environment, patroni_name), ", "), beginning);
 }
 

@@ -45,12 +45,12 @@ std::expected<Authority, std::string> split_authority(std::string_view text) {
   if (!text.starts_with('[')) {
     const auto colon = text.rfind(':');
     if (colon == std::string_view::npos) return Authority{std::string(text), {}};
-    if (text.find(':') != colon) return std::unexpected(fmt::format("Bad store address {}: put an IPv6 address in brackets", text));
+    if (text.find(':') != colon) return std::unexpected(fmt::format("Invalid store address {}: put an IPv6 address in brackets", text));
     return Authority{std::string(text.substr(0, colon)), text.substr(colon + 1)};
   }
   const auto close = text.find(']');
   const bool good = close != std::string_view::npos && (close + 1 == text.size() || text[close + 1] == ':');
-  if (!good) return std::unexpected(fmt::format("Bad store address {}: a bracket is not closed", text));
+  if (!good) return std::unexpected(fmt::format("Invalid store address {}: missing closing bracket", text));
   return Authority{std::string(text.substr(0, close + 1)), close + 1 == text.size() ? std::string_view{} : text.substr(close + 2)};
 }
 
@@ -83,7 +83,7 @@ std::expected<DcsUrl, std::string> parse_dcs_url(std::string_view text) {
   const auto authority = split_authority(rest.substr(0, slash));
   if (!authority) return std::unexpected(authority.error());
   const auto port = to_port(authority->port);
-  if (!authority->port.empty() && !port) return std::unexpected(fmt::format("Bad port in store address {}: {}", text, authority->port));
+  if (!authority->port.empty() && !port) return std::unexpected(fmt::format("Invalid port in store address {}: {}", text, authority->port));
   const Scheme* scheme = name.empty() ? &scheme_of_port(port) : find_scheme(name);
   if (!scheme) return std::unexpected(fmt::format("Unknown dcs scheme: {}", name));
   DcsUrl url{.scheme = std::string(scheme->name), .host = authority->host.empty() ? "localhost" : authority->host, .port = port.value_or(scheme->port)};

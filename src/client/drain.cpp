@@ -28,14 +28,15 @@ class Drain : HostTurn {
       throw Failure{fmt::format("writes would stop without {}: {}", name_, why)};
     if (const MemberFacts* own = facts.find(name_); own != nullptr && own->live.state == "running") {
       if (const std::string why = checks::why_would_not_start(name_, own->live); !why.empty())
-        throw Failure{why + ". Mend that first; `status` has the next step"};
+        throw Failure{why + ". Fix that first; `status` shows the next step"};
     }
     if (requests_.is_dry_run() && leads(facts)) tell_unlogged_tables(client_, facts.cluster);
     if (requests_.is_dry_run()) return say_what_would_be(facts);
     const boost::json::object had = own_note(facts.cluster);
-    const bool is_operators = !had.empty() && !had.contains("booted_at");  // only they end it
+    const bool is_operators = !had.empty() && !had.contains("booted_at");  // only an operator ends such a note
     if (!is_operators) take_turn(note);
-    client_.tell_if_interrupted("This member stays in maintenance until its host boots, or: drain --end\n");
+    client_.tell_if_interrupted(
+        "This member stays in maintenance until its host reboots, or until you run `drain --end`\n");
     try {
       await([this](const Facts& seen) { return hand_over(seen); });
     } catch (const Failure&) {
@@ -43,8 +44,8 @@ class Drain : HostTurn {
       throw;
     }
     requests_.details["may_go_down"] = true;
-    client_.tell("{} may go down now. It takes part again {}after `{} drain --end`.", name_,
-                 facts.find(name_) != nullptr && !is_operators ? "when its host has booted, or " : "",
+    client_.tell("{} is drained, and its host can be shut down. Maintenance ends {}when you run `{} drain --end`.",
+                 name_, facts.find(name_) != nullptr && !is_operators ? "when the host has rebooted, or " : "",
                  client_.invocation());
   }
 
@@ -53,7 +54,7 @@ class Drain : HostTurn {
     if (own_note(*view).empty()) return say(name_ + " is not drained");
     if (requests_.only_says("PUT", "config")) return;
     write_configuration(client_, cluster_, *view, with_note(*view, std::nullopt));
-    say(name_ + " takes part again");
+    say(name_ + " is no longer drained");
   }
 
  private:
@@ -74,7 +75,7 @@ class Drain : HostTurn {
   void await(const Step& step) {
     const auto left = std::chrono::ceil<model::Milliseconds>(deadline_ - now());
     if (const std::string why = HostTurn::await(client_.waiting(left, 500ms), step); !why.empty())
-      throw Failure{fmt::format("{} may not go down: {}", name_, why), 4};
+      throw Failure{fmt::format("timed out waiting to drain {}: {}", name_, why), 4};
   }
 
   std::string obstacle(const Facts& facts) const {
@@ -88,42 +89,42 @@ class Drain : HostTurn {
   void say_what_would_be(const Facts& facts) {
     const std::string why = obstacle(facts);
     requests_.details["waits_for"] = why.empty() ? boost::json::value() : boost::json::value(why);
-    if (!why.empty()) throw Failure{fmt::format("{} would wait: {}", name_, why), 4};
-    client_.tell("{} would {}be free to go down. Nothing was changed.", name_,
-                 leads(facts) ? "hand the primary over, and " : "");
+    if (!why.empty()) throw Failure{fmt::format("{} would have to wait: {}", name_, why), 4};
+    client_.tell("{} would {}be ready for shutdown. Nothing was changed.", name_,
+                 leads(facts) ? "switch over to a standby, and then " : "");
   }
 
-  // A primary lets every standby that waits go first. So it moves once, and to a host that is done.
+  // A primary lets every waiting standby go first. That way the primary moves only once, to a host that is done.
   void take_turn(const std::function<boost::json::object()>& note) {
     constexpr auto kStandbysFirst = 3s;
     Moment hindered_at = now();
     await([&](const Facts& facts) -> std::string {
       if (std::string why = obstacle(facts); !why.empty()) return hindered_at = now(), why;
       if (leads(facts) && now() < std::min(hindered_at + kStandbysFirst, deadline_))
-        return "standbys that ask go first";
+        return "standbys that are waiting to drain go first";
       return write_note(facts, with_note(facts.cluster, note()));
     });
   }
 
   std::string hand_over(const Facts& facts) {
     if (facts.store_answered() && own_note(facts.cluster).empty())
-      throw Failure{"the maintenance of " + name_ + " has ended meanwhile"};
+      throw Failure{"the maintenance of " + name_ + " was ended while the drain was in progress"};
     if (std::string why = obstacle(facts); !why.empty()) return why;
     if (leads(facts))
       return give_primary_away(facts,
                                std::min(warm_within_, std::chrono::ceil<model::Milliseconds>(deadline_ - now()) / 2));
     const auto& confirming = facts.cluster.sync.voters;
-    if (confirming.contains(model::MemberName(name_))) return "commits still wait for this member";
+    if (confirming.contains(model::MemberName(name_))) return "this member is still a synchronous standby";
     const bool another_could = std::ranges::any_of(facts.members, [&](const MemberFacts& member) {
       return member.name != name_ && !facts.leads(member) && member.live.streams() && !member.stored.tags.nosync() &&
              !member.stored.tags.nofailover();
     });
     if (facts.cluster.sync.active() && confirming.empty() && another_could)
       return "no other standby is synchronous yet";
-    return leads_store() ? "this member still leads the store" : "";
+    return leads_store() ? "this member is still the store's leader" : "";
   }
 
-  // The store's leadership follows the primary by itself. Where it cannot, the store hands it over when it stops.
+  // The store's leadership follows the primary automatically. If it cannot, the store transfers it when it stops.
   bool leads_store() {
     constexpr auto kFollowsWithin = 5s;
     if (!client_.settings().uses_embedded_store()) return false;
@@ -132,7 +133,7 @@ class Drain : HostTurn {
     const checks::StoreMember* own = members ? members->find(name_) : nullptr;
     const bool leads = own != nullptr && own->leads;
     if (!leads || now() < *store_is_awaited_since_ + kFollowsWithin) return leads;
-    say("This member still leads the store, and hands that over when its service stops.");
+    say("This member is still the store's leader, and will transfer the leadership when its service stops.");
     return false;
   }
 
@@ -146,7 +147,7 @@ class Drain : HostTurn {
 boost::json::object maintenance_patch(const model::Cluster& cluster, const std::string& member,
                                       const std::optional<boost::json::object>& note) {
   if (note) return {{"matriarch", {{"maintenance", {{member, *note}}}}}};
-  // Nothing empty is left behind.
+  // Remove the sections that would be left empty.
   const boost::json::object& ours = cluster.config->document.at("matriarch").get_object();
   if (ours.at("maintenance").get_object().size() > 1) return {{"matriarch", {{"maintenance", {{member, nullptr}}}}}};
   if (ours.size() > 1) return {{"matriarch", {{"maintenance", nullptr}}}};

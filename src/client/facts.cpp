@@ -17,9 +17,9 @@ Answered answer_in(const CallResult& patroni, const CallResult& own) {
   if (!patroni)
     live.error = describe(patroni);
   else if (!live.there)
-    live.error = "the answer is not a status document";
+    live.error = "the response is not a status document";
   else if (live.is_matriarch && live.own.empty())
-    live.own_error = own ? "the answer is not a status document" : describe(own);
+    live.own_error = own ? "the response is not a status document" : describe(own);
   return live;
 }
 
@@ -186,7 +186,7 @@ Facts gather(Client& context, const std::string& cluster_name, model::Millisecon
   facts.store_milliseconds = std::chrono::duration_cast<model::Milliseconds>(std::chrono::steady_clock::now() - began).count();
   if (view) facts.cluster = **view;
   else {
-    facts.store_error = view.error().what.empty() ? "no answer" : view.error().what;
+    facts.store_error = view.error().what.empty() ? "no response" : view.error().what;
     facts.store_refuses = view.error().failure == ports::StoreFailure::kRejected && !context.asks_member();
     facts.cluster = only_this_node(context.settings());
     add_remembered_members(context, facts.cluster, probe_timeout);

@@ -1,4 +1,4 @@
-// Where the past can be read when the store, or the whole cluster, is down.
+// Where the history can be read when the store, or the whole cluster, is down.
 #pragma once
 
 #include <string>
@@ -11,14 +11,14 @@ namespace matriarch::client {
 
 struct HistorySources {
   model::Cluster cluster;   // without the store, only the members that this host's node remembers
-  std::string store_error;  // empty: it answered
-  std::string directory;    // of the history of this host's node; empty: there is none
+  std::string store_error;  // empty: the store answered
+  std::string directory;    // the local node's history directory; empty: there is none
 
-  // One of its files; empty without one. Throws Failure when it cannot be read.
+  // Reads one file of that directory; empty if it does not exist. Throws Failure when it cannot be read.
   std::vector<model::RecordedEvent> read(const char* file) const;
 };
 
-// The members that this host's node has noted in its files; nothing is asked.
+// The members that the local node has recorded in its files. Makes no request.
 model::Cluster members_noted_here(Client& client);
 
 // Throws Failure when there is no store, no member to ask and no file.

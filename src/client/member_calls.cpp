@@ -34,7 +34,7 @@ net::TlsClientSettings tls_settings(const model::Settings& settings, bool asked_
 }
 
 net::NetError bad_url(const std::string& url) {
-  return {.failure = net::NetFailure::kProtocol, .what = url.empty() ? "the member has no api_url" : fmt::format("bad api_url {}", url)};
+  return {.failure = net::NetFailure::kProtocol, .what = url.empty() ? "the member has no api_url" : fmt::format("invalid api_url {}", url)};
 }
 
 class HttpCalls final : public MemberCalls {

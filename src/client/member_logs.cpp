@@ -47,7 +47,7 @@ std::size_t MergedLogs::read_on(const Take& take) {
     source.ends_at.clear();
     fill(source);
   }
-  // Among equal times the member that came last goes on, so that no entry is torn.
+  // Among equal timestamps the previous member continues, so that no entry is split.
   for (Source* last = nullptr;;) {
     Source* first = last != nullptr && !last->entries.empty() ? last : nullptr;
     for (Source& source : sources_) {
@@ -65,17 +65,19 @@ std::size_t MergedLogs::read_on(const Take& take) {
 void MergedLogs::fill(Source& source) const {
   while (source.entries.empty() && source.has_more) {
     const auto page = source.ask(source.next);
-    if (!page && !source.has_failed) warn_(fmt::format("the log of {} is missing: {}", source.member, page.error()));
+    if (!page && !source.has_failed)
+      warn_(fmt::format("could not read the log of {}: {}", source.member, page.error()));
     source.has_failed = !page;
     source.has_more = page && page->answer.has_more;
     if (!page) return;
-    if (page->answer.has_gap) warn_(fmt::format("lines of {} were rotated away before they were read", source.member));
+    if (page->answer.has_gap)
+      warn_(fmt::format("some log lines of {} were removed by log rotation before they could be read", source.member));
     source.next.file = page->answer.file;
     source.next.offset = page->answer.offset;
     source.entries = entries_in(page->lines, source.last_stamp);
     if (!source.entries.empty()) source.last_stamp = source.entries.back().stamp;
     if (source.ends_at.empty()) source.ends_at = page->answer.now;
-    // Lines from the future were written before a clock was put back, and end nothing.
+    // Lines with a future timestamp were written before a clock was set back, and do not end the read.
     if (source.last_stamp > source.ends_at && source.last_stamp <= page->answer.now) source.has_more = false;
   }
 }

@@ -1,4 +1,4 @@
-// PostgreSQL's logs of several members, merged by time. It holds one page of each, however large they are.
+// PostgreSQL's logs of several members, merged by time. Only one page of each log is held in memory.
 #pragma once
 
 #include <deque>
@@ -17,7 +17,7 @@ struct PageOfLog {
   model::LogAnswer answer;
 };
 
-// From files of this host.
+// Reads from files on this host.
 model::Result<PageOfLog> read_own_log(const std::string& directory, const model::LogQuestion& question);
 
 struct LogEntry {
@@ -25,23 +25,23 @@ struct LogEntry {
   std::string text;   // after the stamp, with the lines that continue it, and without the last line feed
 };
 
-// Lines that continue an entry of the page before become an entry with `stamp_before`.
+// Lines that continue an entry of the previous page become an entry with `stamp_before`.
 std::deque<LogEntry> entries_in(std::string_view lines, const std::string& stamp_before);
 
 class MergedLogs {
  public:
   using Ask = std::function<model::Result<PageOfLog>(const model::LogQuestion&)>;
   using Warn = std::function<void(const std::string& text)>;
-  // Returns false to hear no more.
+  // Returns false to stop reading.
   using Take = std::function<bool(const std::string& member, const LogEntry& entry)>;
 
   // `since`: ISO 8601; empty: from the beginning.
   MergedLogs(std::string since, Warn warn) : since_(std::move(since)), warn_(std::move(warn)) {}
 
-  // A member that is known already goes on where it was, and is asked in this way from now on.
+  // A member that is already known continues from its position, and is read with `ask` from now on.
   void add(const std::string& member, Ask ask);
-  // What has been written since the last call. A member that does not answer is warned of once, and asked again next
-  // time. Returns how many have answered.
+  // Reads what has been written since the last call. An unreachable member causes one warning, and is asked again next
+  // time. Returns how many members answered.
   std::size_t read_on(const Take& take);
 
  private:
@@ -51,7 +51,7 @@ class MergedLogs {
     model::LogQuestion next;
     std::deque<LogEntry> entries = {};
     std::string last_stamp = {};
-    std::string ends_at = {};  // of this call, which ends although the member writes faster than we read
+    std::string ends_at = {};  // bounds this call, even if the member writes faster than we read
     bool has_more = false, has_failed = false;
   };
   void fill(Source& source) const;

@@ -15,8 +15,8 @@ namespace {
 
 namespace json = boost::json;
 
-// Its last news, which has "result" if it has succeeded in time. Nothing if the member has not begun it: it is down,
-// runs Patroni or an earlier release, or does not admit the caller.
+// Returns the step's last report, which has "result" if the step succeeded in time. Returns nothing if the member did
+// not start the step: it is down, runs Patroni or an earlier release, or rejects the caller.
 std::optional<json::object> run_step_on(Client& client, const model::Member& member, std::string_view step,
                                         json::object arguments, model::Milliseconds limit) {
   if (!member.runs_matriarch() || !client.strict()) return std::nullopt;
@@ -39,7 +39,7 @@ std::optional<json::object> run_step_on(Client& client, const model::Member& mem
   return news;
 }
 
-// `parameters`, and those for a role.
+// `parameters`, and the role-specific parameter sections.
 json::object parameter_sections_of(const json::object& configuration) {
   json::object sections;
   for (const auto& [key, value] : model::object_at(configuration, "postgresql")) {
@@ -56,13 +56,14 @@ json::array tell_unlogged_tables(Client& client, const model::Cluster& cluster) 
   const auto news = run_step_on(client, *leader, operations::step::kListUnlogged.name, {}, std::chrono::seconds(5));
   if (!news) return {};
   if (!news->contains("result")) {
-    client.inform("Warning: unlogged tables will be empty afterwards, and it is not known whether any has rows");
+    client.inform("Warning: unlogged tables will be empty afterwards; could not check whether any of them has rows");
     return {};
   }
   const auto found = operations::decode<operations::UnloggedTables>(model::object_at(*news, "result"));
   if (!found.names.empty()) {
     client.inform(
-        "Warning: these unlogged tables will be empty afterwards, unless you first ALTER TABLE ... SET LOGGED: {}{}",
+        "Warning: these unlogged tables will be empty afterwards, unless you first run ALTER TABLE ... SET LOGGED: "
+        "{}{}",
         model::on_one_line(fmt::format("{}", fmt::join(found.names, ", "))),
         found.more > 0 ? fmt::format(", and {} more", found.more) : "");
   }
@@ -76,8 +77,8 @@ void require_startable(Client& client, const model::Cluster& cluster, const json
                                   std::chrono::seconds(15));
     if (!news) continue;
     if (!news->contains("result")) {
-      client.warn("the parameters could not be tried on {}: {}", member->name,
-                  news->contains("failure") ? model::text_at(*news, "failure") : "it did not answer in time");
+      client.warn("could not test the parameters on {}: {}", member->name,
+                  news->contains("failure") ? model::text_at(*news, "failure") : "the test timed out");
       continue;
     }
     const auto verdict = operations::decode<operations::ParameterVerdict>(model::object_at(*news, "result"));

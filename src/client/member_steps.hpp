@@ -8,12 +8,12 @@
 
 namespace matriarch::client {
 
-// Warns of the primary's unlogged tables that have rows. Returns their names. Every command that has another member
-// promoted, or the primary started as a standby, calls this first.
+// Warns of the primary's unlogged tables that have rows, and returns their names. Every command that promotes another
+// member, or restarts the primary as a standby, calls this first.
 boost::json::array tell_unlogged_tables(Client& client, const model::Cluster& cluster);
 
 // Throws Failure if PostgreSQL on some member would not start with the parameters of this dynamic configuration. A
-// member that cannot be asked tries them when it gets them (postgres/configuration/parameter_trial.hpp).
+// member that cannot be asked tests the parameters when it receives them (postgres/configuration/parameter_trial.hpp).
 void require_startable(Client& client, const model::Cluster& cluster, const boost::json::object& wanted);
 
 }  // namespace matriarch::client

@@ -1,4 +1,4 @@
-// Whom a client works for. It knows no more of them than this: ctl/ puts a terminal behind it.
+// The client's only view of its user. ctl/ implements it with a terminal.
 #pragma once
 
 #include <functional>
@@ -7,14 +7,14 @@
 namespace matriarch::client {
 
 struct Operator {
-  using Hears = std::function<void(const std::string& text)>;  // without a line's end
+  using Hears = std::function<void(const std::string& text)>;  // without a trailing newline
 
-  Hears hears_outcome;   // what has come of the work; who wants a document needs none of it
-  Hears hears_progress;  // what happens meanwhile
-  Hears hears_caution;   // what must not be missed, and is no part of the result
-  // False for a no. It may throw where nobody can be asked.
+  Hears hears_outcome;   // the result of the work; not needed with JSON output
+  Hears hears_progress;  // progress while the work runs
+  Hears hears_caution;   // warnings, which are not part of the result
+  // False if the user declines. May throw if there is nobody to ask.
   std::function<bool(const std::string& question)> confirms;
-  // What goes on if they break off now; null: nothing. `text` lives as long as the process.
+  // Sets the message for an interrupt from now on; null: none. `text` must live as long as the process.
   std::function<void(const char* text)> hears_if_interrupted;
 };
 

@@ -12,7 +12,7 @@ namespace {
 namespace json = boost::json;
 using model::Member;
 
-// A node runs commands with its own login for users who are no admins, and passes the document on to them.
+// A node runs commands with its own credentials for users who are not admins, and passes the output on to them.
 CallResult with_masks(CallResult answer) {
   if (const auto configuration = object_if_ok(answer))
     answer->body = model::write_json(model::with_masks(*configuration), model::JsonSpacing::kSpaced);

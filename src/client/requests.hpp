@@ -1,4 +1,4 @@
-// What is sent to change a cluster, to whom, and what came of it. A dry run sends nothing.
+// The requests that change a cluster, their recipients and their results. A dry run sends nothing.
 #pragma once
 
 #include <boost/json.hpp>
@@ -16,24 +16,24 @@ class Requests {
   void set_cluster(std::string name) { cluster_name_ = std::move(name); }
   const std::string& cluster() const { return cluster_name_; }
   bool is_dry_run() const { return client_.is_dry_run(); }
-  // Nothing in a dry run, which only says what it would send. `call` needs no address.
+  // A dry run only reports what it would send, and returns nothing. `call` needs no address.
   std::optional<CallResult> send(const model::Member& member, Call call);
-  // What a member has answered to somebody else's request for this command.
+  // Records a member's answer to a request that other code has sent for this command.
   void note(const std::string& member, const CallResult& answer);
-  // As `send`, for what is written to the store under this key: true in a dry run.
+  // The counterpart of `send` for a write to this key of the store. Returns true in a dry run.
   bool only_says(const std::string& method, const std::string& key);
-  // Of a member that had accepted: it came to nothing.
+  // Records that a request which the member had accepted has failed after all.
   void correct(const model::Member& member, const std::string& why);
-  // Whether that member was asked, and its last answer was a yes.
+  // Whether that member was asked, and accepted the last request.
   bool has_accepted(const model::Member& member) const;
-  // 1 when the last answer of any member was a refusal or none.
+  // 1 when any member refused its last request, or did not answer it.
   int exit_code() const;
   bool everybody_answered() const { return everybody_answered_; }
-  // For the document: each member's last answer, and what a dry run has left unsent.
+  // For the JSON output: each member's last answer, and the requests that a dry run has not sent.
   boost::json::array answers() const;
   const boost::json::array& unsent() const { return would_send_; }
 
-  // What only this command knows, for the document.
+  // Command-specific fields for the JSON output.
   boost::json::object details;
 
  private:
@@ -42,7 +42,7 @@ class Requests {
   Client& client_;
   std::string cluster_name_;
   bool everybody_answered_ = true;
-  boost::json::object results_;  // by member, the last one of each
+  boost::json::object results_;  // the last result of each member
   boost::json::array would_send_;
 };
 

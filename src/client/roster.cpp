@@ -24,7 +24,8 @@ void mark_as_removed(Client& client, const std::string& member) {
     if (entry != cluster.roster.entries.end()) entry->second.state = model::RosterEntry::State::kRemoved;
   });
   if (changed) return;
-  client.warn("{0} stays a member ({1}). On another node: matriarch member remove {0}", member, changed.error());
+  client.warn("{0} is still listed as a member ({1}). On another node, run: matriarch member remove {0}", member,
+              changed.error());
 }
 
 }  // namespace matriarch::client

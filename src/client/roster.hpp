@@ -7,8 +7,7 @@
 
 namespace matriarch::client {
 
-// Applies `change` to a fresh read and writes the roster. It begins again, a few times, if an agent has written in
-// between.
+// Applies `change` to a fresh read and writes the roster. Retries a few times if an agent has written in between.
 StoreAnswer<void> change_roster(Client& client, const std::string& cluster_name,
                                 const std::function<void(model::Cluster&)>& change);
 

@@ -22,14 +22,15 @@ bool replays_slowly(const model::Member* member) {
   return member->notes.replay_seconds > 0;
 }
 
-// Those with the highest rank.
+// Keeps only the members with the highest rank.
 void keep_best(std::vector<const model::Member*>& members, auto rank) {
   if (members.empty()) return;
   const auto best = rank(std::ranges::max(members, {}, rank));
   std::erase_if(members, [&](const model::Member* member) { return rank(member) < best; });
 }
 
-// The synchronous standbys hold an election. The primary names one only for a site, or to avoid a slow standby.
+// The synchronous standbys normally hold an election. The primary names a candidate only if a site was requested, or to
+// avoid a slow standby.
 std::vector<const model::Member*> possible_successors(const model::Cluster& cluster, const Successor& wanted) {
   std::vector<const model::Member*> members;
   for (const auto& [name, member] : cluster.members) {
@@ -58,7 +59,7 @@ CallResult hurry(Client& client, const model::Member& member) {
   return client.call({.api_url = member.api_url, .method = "POST", .endpoint = "matriarch/cache/warm"});
 }
 
-// The list of a large database is up to 15 min old. If the primary does not answer, the standby will report that.
+// The block list of a large database is up to 15 min old. If the primary does not answer, the standby will report that.
 void renew_working_set(Client& client, const model::Member& primary, model::Milliseconds limit) {
   const auto began = std::chrono::steady_clock::now();
   for (auto wait = client.waiting(limit, 50ms); wait.again();) {
@@ -75,7 +76,7 @@ bool is_warmed(Client& client, const model::Member& member, system::Wait& wait) 
   const auto told = object_if_ok(answer);
   const auto warmth = model::decode<model::CacheWarmth>(told.value_or(boost::json::object()));
   if (!told || !warmth.error.empty()) {
-    client.warn("the cache of {} is not warmed: {}", member.name, told ? warmth.error : describe(answer));
+    client.warn("could not warm the cache of {}: {}", member.name, told ? warmth.error : describe(answer));
     return true;
   }
   if (model::flag_at(*told, "done")) return true;
@@ -91,7 +92,7 @@ bool is_warmed(Client& client, const model::Member& member, system::Wait& wait) 
 void warm_successor(Client& client, const model::Cluster& cluster, const Successor& wanted, model::Milliseconds limit) {
   const model::Member* primary = cluster.leader_member();
   if (limit <= 0ms || client.is_dry_run() || primary == nullptr || !primary->runs_matriarch()) return;
-  // It is off by default. What the value means is for the members to say.
+  // The setting is off by default. Only the members interpret its value.
   if (!cluster.config || !model::object_at(cluster.config->document, "matriarch").contains("warm_cache")) return;
   auto cold = possible_successors(cluster, wanted);
   std::erase_if(cold, [](const model::Member* member) { return !member->runs_matriarch(); });
@@ -100,7 +101,7 @@ void warm_successor(Client& client, const model::Cluster& cluster, const Success
   while (!cold.empty() && wait.again())
     std::erase_if(cold, [&](const model::Member* member) { return is_warmed(client, *member, wait); });
   for (const model::Member* member : cold)
-    client.warn("the cache of {} is not warm after {}: queries will be slower at first", member->name,
+    client.warn("the cache of {} is still not warm after {}: queries will be slower at first", member->name,
                 checks::rough_time_text(limit));
 }
 
@@ -117,7 +118,7 @@ boost::json::object tell_switchover_time(Client& client, const std::string& clus
     client.warn("{} needs about {} to replay its WAL, so the switchover would be refused", next->name,
                 checks::rough_time_text(replay));
   } else {
-    client.tell("{} would be the primary in about {}, and writes would pause for about {}", next->name,
+    client.tell("{} would become the primary in about {}, and writes would pause for about {}", next->name,
                 checks::rough_time_text(replay + kInterruption), checks::rough_time_text(kInterruption));
   }
   if (cold > warmth.target_bytes / 100)

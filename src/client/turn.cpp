@@ -24,7 +24,7 @@ std::string HostTurn::write_note(const Facts& judged, const boost::json::object&
     write_configuration(client_, cluster_, judged.cluster, document);
     return {};
   } catch (const ConcurrentChange&) {
-    return "another host may have taken its turn just now";
+    return "another host may have just taken its turn";
   } catch (const Failure& failure) {
     return failure.what();
   }
@@ -33,15 +33,15 @@ std::string HostTurn::write_note(const Facts& judged, const boost::json::object&
 std::string HostTurn::give_primary_away(const Facts& facts, model::Milliseconds warm_within) {
   tell_unlogged_tables(client_, facts.cluster);
   warm_successor(client_, facts.cluster, {}, warm_within);
-  say("handing the primary over");
+  say("switching over to a standby");
   const checks::MemberFacts& leader = *facts.leader();
   const std::string body = model::write_json(boost::json::object{{"leader", leader.name}});
   const auto answer = requests_.send(
       leader.stored, {.method = "POST", .endpoint = "switchover", .body = body, .timeout = std::chrono::seconds(120)});
   if (answer && (!*answer || (*answer)->status != 200))
-    throw Failure{"the switchover failed, or is not done yet: " + describe(*answer) +
-                  ". See with `status` who leads, and repeat this command"};
-  return "the others follow the new primary";
+    throw Failure{"the switchover failed, or has not finished yet: " + describe(*answer) +
+                  ". Run `status` to see which member is the primary, then repeat this command"};
+  return "the other members are connecting to the new primary";
 }
 
 }  // namespace matriarch::client

@@ -1,5 +1,6 @@
-// What `drain` and `migrate` share. Each is run on every host, and the hosts take turns by a note in the dynamic
-// configuration. That is written only over the version that was judged, so two hosts cannot both find it free.
+// What `drain` and `migrate` share. Each runs on every host, and the hosts take turns through a note in the dynamic
+// configuration. The note is written only over the version that was checked, so two hosts cannot both find the turn
+// free.
 #pragma once
 
 #include <functional>
@@ -14,7 +15,7 @@ namespace matriarch::client {
 
 class HostTurn {
  protected:
-  // Does what can be done now, and names what it waits for. Empty: it is done.
+  // Does what can be done now, and returns what it is waiting for; empty when it is done.
   using Step = std::function<std::string(const Facts&)>;
 
   HostTurn(Client& client, Requests& requests, std::string cluster)
@@ -23,12 +24,12 @@ class HostTurn {
   Facts look() { return gather(client_, cluster_, kProbe); }
   bool leads(const Facts& facts) const { return facts.cluster.is_led_by(model::MemberName(name_)); }
   void say(const std::string& text);
-  // Returns what it still waited for at the end of `wait`.
+  // Returns what the step was still waiting for when `wait` ran out.
   std::string await(system::Wait wait, const Step& step);
-  // Returns why it could not be written.
+  // Returns why the note could not be written; empty on success.
   std::string write_note(const Facts& judged, const boost::json::object& document);
-  // A switchover to whichever standby is best; returns what to wait for next. Throws Failure unless it is confirmed:
-  // behind a slow stop it may still happen then. REQUIRES: somebody leads.
+  // Switches over to the best standby, and returns what to wait for next. Throws Failure unless the switchover is
+  // confirmed, although it may still happen after a slow shutdown. REQUIRES: the cluster has a leader.
   std::string give_primary_away(const Facts& facts, model::Milliseconds warm_within = kWarmWithin);
 
   Client& client_;

@@ -1,4 +1,4 @@
-// What a client is given to reach a cluster with. main/ brings the real things, and tests their own.
+// The dependencies through which a client reaches a cluster. main/ supplies the real ones, and tests their own.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -18,15 +18,15 @@
 
 namespace matriarch::client {
 
-// Opens the store of the cluster `settings.scope` for an operator: reads and writes, no session. The error is for the
-// operator.
+// Opens the store of the cluster `settings.scope` for an operator: for reads and writes, without a session. The error
+// is shown to the operator.
 using OpenStore = std::function<std::expected<std::unique_ptr<ports::Store>, std::string>(
     boost::asio::any_io_executor executor, const model::Settings& settings)>;
 // How members' APIs are called; empty: over HTTP with the credentials and certificates of the settings.
 using MakeCalls =
     std::function<std::unique_ptr<MemberCalls>(boost::asio::any_io_executor executor, const model::Settings& settings)>;
 
-// For each, whether it takes a connection in that time.
+// For each address, whether it accepts a connection within that time.
 using AreListening =
     std::function<std::vector<bool>(const std::vector<model::HostPort>& addresses, model::Milliseconds time)>;
 

@@ -16,7 +16,7 @@ std::string called(const SessionActivity& session) {
                                    session.database));
   }
   if (session.kind == SessionActivity::Kind::kServer)
-    return on_one_line(fmt::format("PostgreSQL's process {} ({})", session.pid, session.name));
+    return on_one_line(fmt::format("PostgreSQL process {} ({})", session.pid, session.name));
   if (session.user.empty()) return fmt::format("session {}", session.pid);
   return on_one_line(fmt::format("session {} (user {}, database {}{}{})", session.pid, session.user, session.database,
                                  session.application.empty() ? "" : ", application ", session.application));
@@ -26,11 +26,11 @@ std::string described(const SessionActivity& session) {
   const auto doing = [&](std::string_view what, std::int64_t seconds) {
     return fmt::format("{}, {} for {}", called(session), what, duration_text(std::chrono::seconds(seconds)));
   };
-  if (session.awaits_standby()) return called(session) + ", whose commit waits for a synchronous standby";
+  if (session.awaits_standby()) return called(session) + ", whose commit is waiting for a synchronous standby";
   if (session.lock) return doing("waiting for a lock", session.lock->seconds);
-  if (session.idles_in_transaction()) return doing("idle in a transaction", session.state_seconds);
+  if (session.idles_in_transaction()) return doing("idle in transaction", session.state_seconds);
   if (!session.transaction_seconds) return called(session);
-  return doing(session.kind == SessionActivity::Kind::kPrepared ? "left open" : "at work",
+  return doing(session.kind == SessionActivity::Kind::kPrepared ? "open" : "in a transaction",
                *session.transaction_seconds);
 }
 
@@ -51,7 +51,7 @@ Activity public_part_of(Activity activity) {
   std::ranges::for_each(activity.transactions, remove_details);
   for (LockQueue& queue : activity.lock_queues) {
     std::ranges::for_each(queue.sessions, remove_details);
-    // The statement that ends a prepared transaction has its name in it.
+    // The statement that ends a prepared transaction contains its name.
     if (!queue.sessions.empty() && queue.sessions.front().kind == SessionActivity::Kind::kPrepared)
       queue.next = step_to_name_prepared_transaction();
   }
@@ -59,7 +59,7 @@ Activity public_part_of(Activity activity) {
 }
 
 NextStep step_to_name_prepared_transaction() {
-  return NextStep{"end that prepared transaction", "pg_prepared_xacts has its name"}.on_member();
+  return NextStep{"commit or roll back that prepared transaction", "see pg_prepared_xacts for its name"}.on_member();
 }
 
 }  // namespace matriarch::model

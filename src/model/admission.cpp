@@ -22,7 +22,7 @@ HbaField without_replication(HbaField databases) {
   return databases;
 }
 
-// Those that the line is known to mean, and whether it can mean no others.
+// The networks that the line is known to match, and whether it can match no others.
 std::pair<std::vector<Network>, bool> networks_of(const HbaRule& rule, const Surroundings& surroundings) {
   if (rule.network) return {{*rule.network}, true};
   if (rule.host == kAllWord) return {{"4", "6"}, true};
@@ -66,7 +66,7 @@ bool takes_password(const HbaRule& rule) {
                                 rule.method == "trust");
 }
 
-// An address that is no network has a mask that is no prefix.
+// If the host is an address but the rule has no network, the rule's mask is not a prefix.
 bool has_unknown_addresses(const HbaRule& rule) {
   const std::string& host = rule.host.text;
   return is_for_network(rule) && !rule.network &&
@@ -101,7 +101,7 @@ Admission admission_by(const std::vector<HbaRule>& rules, const Surroundings& su
     const char* method = !admits ? "reject" : rule.method == "scram-sha-256" ? "scram-sha-256" : "md5";
     for (const Network& network : networks) {
       for_all.push_back({rule.type == "hostnogssenc" ? "host" : rule.type, databases, rule.users, network, method});
-      // A last line that rejects everybody from everywhere says no more than the end of the file.
+      // A last line that rejects everybody from everywhere has the same effect as the end of the file.
       const bool is_end = network.size() == 1 && is_for_everybody(rule) && rule.type != "hostnossl";
       if (admits || (is_exact && !is_end)) for_named.push_back(for_all.back());
     }
@@ -132,7 +132,7 @@ HbaLines lines_for_proxy(const std::vector<HbaRule>& rules, const std::set<std::
         std::ranges::all_of(rule.users, is_ours))
       continue;
     const bool rejects = rule.method == "reject";
-    // A proxy does not see whether a client uses TLS. With a line for TLS it keeps the address out altogether.
+    // A proxy does not see whether a client uses TLS, so a line that rejects TLS rejects the address altogether.
     if (rejects && (!is_for_everybody(rule) || rule.type == "hostnossl")) continue;
     std::string host = rule.network ? network_text(*rule.network) : rule.host.text;
     if (!rule.network && parse_network(host)) host.insert(0, ".");

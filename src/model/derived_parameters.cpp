@@ -17,7 +17,7 @@ constexpr std::string_view kBeforeReason = "# derived: ", kBeforeSizeOfInitdb = 
 constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kSizesOfInitdb{
     {{"shared_buffers", "128MB"}, {"max_wal_size", "1GB"}, {"min_wal_size", "80MB"}}};
 
-// Down to five binary digits, so that a kernel which keeps a little more for itself seldom asks for a restart.
+// Rounds down to five binary digits, so that a kernel which reserves a little more memory seldom causes a restart.
 std::string setting_of(std::uint64_t megabytes) {
   std::uint64_t step = 1;
   while (megabytes / step >= 32) step *= 2;
@@ -30,7 +30,7 @@ std::string amount_of(std::uint64_t megabytes) {
                           : fmt::format("{:.1f} GB", static_cast<double>(megabytes) / 1024);
 }
 
-// `reason` explains `wanted`. A bound is named only where it bites.
+// `reason` explains `wanted`. A bound is mentioned only if it changes the value.
 DerivedParameter bounded_size(const char* name, std::uint64_t wanted, std::uint64_t least, std::uint64_t most,
                               std::string reason) {
   if (wanted < least) reason += ", but at least " + setting_of(least);
@@ -47,31 +47,31 @@ DerivedParameters memory_parameters(const HostSize& host, const ServerShape& ser
           bounded_size("effective_cache_size", memory * 3 / 4, 16, 4 * kTerabyte, "three quarters of " + whole),
           bounded_size("maintenance_work_mem", memory / 16, 16, 1024, "a sixteenth of " + whole),
           bounded_size("work_mem", memory / 8 / connections, 4, 64,
-                       fmt::format("an eighth of {}, shared by {} connections", whole, connections))};
+                       fmt::format("an eighth of {}, divided by {} connections", whole, connections))};
 }
 
-// Rarer checkpoints write fewer whole pages to the WAL. The price is a longer recovery after a crash.
+// Less frequent checkpoints write fewer full pages to the WAL. The cost is a longer crash recovery.
 DerivedParameters wal_parameters(const HostSize& host, const ServerShape& server) {
   constexpr std::uint64_t kMost = 16 << 10;
   const std::uint64_t disk = host.wal_disk >> 20U, unused = host.wal_disk_free >> 20U;
   const auto [wanted, reason] = std::min<std::pair<std::uint64_t, std::string>>(
-      {{std::max<std::uint64_t>(host.memory >> 20U, 1024), "as much as the memory, but at least 1GB"},
-       {disk / 10, fmt::format("a tenth of the {} of the disk", amount_of(disk))},
+      {{std::max<std::uint64_t>(host.memory >> 20U, 1024), "the size of memory, but at least 1GB"},
+       {disk / 10, fmt::format("a tenth of the {} WAL disk", amount_of(disk))},
        // A standby removes WAL only at the primary's checkpoints, whatever its own setting is.
        {server.smallest_wal_disk > 0 ? server.smallest_wal_disk / 10 : UINT64_MAX,
-        fmt::format("a tenth of the {} of another member's disk", amount_of(server.smallest_wal_disk))},
-       {unused / 4, fmt::format("a quarter of the {} that were free on the disk", amount_of(unused))}});
-  // PostgreSQL does not start with room for fewer than two files, each of which has at most 1 GB.
+        fmt::format("a tenth of another member's {} WAL disk", amount_of(server.smallest_wal_disk))},
+       {unused / 4, fmt::format("a quarter of the {} that were free on the WAL disk", amount_of(unused))}});
+  // PostgreSQL does not start if these sizes are less than two WAL segments, each of which is at most 1 GB.
   const std::uint64_t file = std::min<std::uint64_t>(host.wal_file >> 20U, 1024);
   DerivedParameters derived{
       bounded_size("max_wal_size", wanted, std::max<std::uint64_t>(256, 4 * file), kMost, reason),
       bounded_size("min_wal_size", std::min(wanted, kMost) / 8, std::max<std::uint64_t>(80, 2 * file), kMost,
                    "an eighth of the derived max_wal_size"),
-      {"checkpoint_timeout", "15min", "after each checkpoint, every changed page goes into the WAL whole"},
-      {"checkpoint_completion_target", "0.9", "a checkpoint spreads its writes"},
+      {"checkpoint_timeout", "15min", "less frequent checkpoints cause fewer full-page writes"},
+      {"checkpoint_completion_target", "0.9", "spreads out the writes of a checkpoint"},
       // On a disk with latency, 32 halves the time of replay. More, or a larger wal_decode_buffer_size, gains little.
-      {"maintenance_io_concurrency", "32", "replay prefetches that many blocks, from PostgreSQL 15 on"}};
-  if (server.has_lz4) derived.push_back({"wal_compression", "lz4", "whole pages take less room in the WAL"});
+      {"maintenance_io_concurrency", "32", "WAL replay prefetches this many blocks, on PostgreSQL 15 and later"}};
+  if (server.has_lz4) derived.push_back({"wal_compression", "lz4", "compresses full-page writes in the WAL"});
   return derived;
 }
 
@@ -81,12 +81,12 @@ DerivedParameters worker_parameters(const HostSize& host, const ServerShape& ser
   const std::string each = std::to_string(std::min<std::int64_t>(all / 2, 4));
   const char* half = "half of the derived max_parallel_workers, and at most 4";
   return {{"max_parallel_workers", std::to_string(all),
-           all < host.cores ? "as many as max_worker_processes allows" : "one for each core"},
+           all < host.cores ? "limited by max_worker_processes" : "one for each CPU core"},
           {"max_parallel_workers_per_gather", each, half},
           {"max_parallel_maintenance_workers", each, half}};
 }
 
-// Only in initdb's own spelling: "shared_buffers = 128MB", perhaps with a tab and a remark.
+// Matches only initdb's own spelling: "shared_buffers = 128MB", perhaps with a tab and a comment.
 bool is_line_of_initdb(std::string_view line) {
   const std::string_view setting = line.substr(0, line.find_first_of("\t\r\n"));
   return std::ranges::any_of(

@@ -1,4 +1,4 @@
-// standby_cluster.may_discard: the operator has agreed that members which cannot follow are copied anew.
+// standby_cluster.may_discard: the operator has agreed that members which cannot follow are reinitialized.
 #pragma once
 
 #include <boost/json/object.hpp>

@@ -17,14 +17,14 @@ namespace matriarch::model {
 // The details of an event of this kind are another member's event, with its "member".
 inline constexpr std::string_view kRelayed = "relayed";
 
-// {"id", "at", "kind", "details"}, and back. Nothing for anything else.
+// Converts to and from {"id", "at", "kind", "details"}. Reading anything else returns nothing.
 boost::json::object write_event(const RecordedEvent& event);
 std::optional<RecordedEvent> read_event(const boost::json::value& row);
-// Lines that are torn or damaged are passed over.
+// Lines that are truncated or damaged are skipped.
 std::vector<RecordedEvent> read_event_lines(std::string_view text);
 
-// Over budget, the kind that takes the most room loses its oldest event: a flood displaces only itself. The last two
-// of each kind stay, however large.
+// Over budget, the kind that uses the most bytes loses its oldest event, so a flood displaces only itself. The last two
+// events of each kind stay, however large they are.
 class EventBook {
  public:
   static constexpr std::size_t kAll = std::numeric_limits<std::size_t>::max();
@@ -33,7 +33,8 @@ class EventBook {
 
   // REQUIRES: no other event has its id.
   void add(const RecordedEvent& event);
-  // Those of earlier runs, oldest first. Ids are lowered where needed to stay below `first_id`: a clock may go back.
+  // Adds the events of earlier runs, oldest first. Ids are lowered where needed to stay below `first_id`, because a
+  // clock may go back.
   void add_earlier(std::vector<RecordedEvent> events, std::uint64_t first_id);
 
   // The `last` of the events after that id, oldest first.

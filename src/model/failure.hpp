@@ -8,13 +8,13 @@
 
 namespace matriarch::model {
 
-// Its text is for the operator. A subtype says more to those who decide by it.
+// Its text is for the operator. A subtype tells more to code that handles the failure.
 struct Failure : std::runtime_error {
   explicit Failure(const std::string& text, int code = 1) : std::runtime_error(text), exit_code(code) {}
-  int exit_code;  // of a command that ends with it
+  int exit_code;  // of the command that it ends
 };
 
-// The value. An error is thrown as a Failure.
+// Returns the value, or throws the error as a Failure.
 template <typename T, typename Error>
 T must(std::expected<T, Error> result) {
   if (!result) {
@@ -26,7 +26,7 @@ T must(std::expected<T, Error> result) {
   if constexpr (!std::is_void_v<T>) return std::move(*result);
 }
 
-// Why `work` has failed, also by an exception of a library; empty if it has not.
+// Runs `work`, and returns why it failed, including a library's exception; empty if it succeeded.
 template <typename Work>
 std::string failure_of(const Work& work) {
   try {

@@ -24,7 +24,7 @@ Fitness fitness_of(TroubleKind kind) {
     case kUpstreamSilent:
     case kUpstreamRejects:
     case kReceivesNothing:
-    case kSettingRefused:  // a promotion needs no start
+    case kSettingRefused:  // a promotion needs no restart
       return Fitness::kFit;
     case kDiskUnknown:
     case kDiskHangs:

@@ -57,7 +57,8 @@ std::optional<std::string> clamp(const Guc& guc, const std::string& value, doubl
   return value;
 }
 
-// The text to write. PostgreSQL allows blanks around numbers, but not around words: a server with "on " does not start.
+// Returns the text to write. PostgreSQL allows blanks around numbers, but not around words: a server with "on " does
+// not start.
 std::optional<std::string> check(const Guc& guc, const std::string& configured, std::vector<std::string>& complaints) {
   std::string value = guc.kind == GucKind::kString ? configured : std::string(without_outer_blanks(configured));
   const auto refuse = [&](std::string_view kind) {
@@ -90,14 +91,14 @@ std::string_view units_of(const Guc& guc) {
 }
 
 std::string range_of(const Guc& guc) {
-  const std::string_view kind = guc.kind == GucKind::kInteger ? "a whole number" : "a number";
+  const std::string_view kind = guc.kind == GucKind::kInteger ? "an integer" : "a number";
   const std::string_view unit = guc.unit == "8kB" ? " times 8kB" : guc.unit;
   const bool is_bounded = guc.max < 1e300;
   std::string range = is_bounded ? fmt::format("{} from {}{} to {}{}", kind, bound_text(guc, guc.min), unit,
                                                bound_text(guc, guc.max), unit)
                                  : fmt::format("{} of at least {}", kind, bound_text(guc, guc.min));
   if (guc.unit.empty()) return range;
-  return fmt::format("{}, with one of the units {}, in these letters", range, units_of(guc));
+  return fmt::format("{}; valid units are {} (case-sensitive)", range, units_of(guc));
 }
 
 std::optional<RefusedSetting> why_refused(const Guc& guc, const std::string& configured) {
@@ -113,14 +114,14 @@ std::optional<RefusedSetting> why_refused(const Guc& guc, const std::string& con
       const bool takes_boolean = guc.kind == GucKind::kEnumBool;
       if (is_listed(guc, value) || (takes_boolean && parse_boolean(value))) return std::nullopt;
       return RefusedSetting{
-          .wrong = "is not one of its words",
+          .wrong = "is not one of the allowed values",
           .right = fmt::format("expected {}{}", takes_boolean ? "on, off, " : "", fmt::join(listed_words(guc), ", "))};
     }
     case GucKind::kInteger:
     case GucKind::kReal: {
       const auto number = in_base_unit(guc, value);
       if (number && *number >= guc.min && *number <= guc.max) return std::nullopt;
-      return RefusedSetting{.wrong = number ? "is out of range" : "is not a value that PostgreSQL reads",
+      return RefusedSetting{.wrong = number ? "is out of range" : "is not a valid value",
                             .right = "expected " + range_of(guc)};
     }
   }
@@ -150,7 +151,7 @@ CheckedSettings check_settings(const std::map<std::string, std::string>& setting
     if (is_recovery_guc(name)) continue;
     if (!is_assignable_name(name)) {
       result.unknown.insert(name);
-      result.complaints.push_back(fmt::format("Removing parameter={} from the config: that is no name",
+      result.complaints.push_back(fmt::format("Removing parameter={} from the config due to the invalid name",
                                               boost::json::serialize(boost::json::value(name))));
       continue;
     }
@@ -186,9 +187,10 @@ CheckedSettings check_recovery_settings(const std::map<std::string, std::string>
 
 std::optional<RefusedSetting> why_refused(std::string_view name, const std::string& value) {
   if (!is_assignable_name(name))
-    return RefusedSetting{.is_unknown = true, .wrong = "is no name of a setting", .right = {}};
+    return RefusedSetting{.is_unknown = true, .wrong = "is not a valid parameter name", .right = {}};
   if (value.contains('\0'))
-    return RefusedSetting{.wrong = "has a character that no file of PostgreSQL can hold (U+0000)", .right = {}};
+    return RefusedSetting{
+        .wrong = "contains a NUL character (U+0000), which PostgreSQL's configuration files cannot hold", .right = {}};
   std::optional<RefusedSetting> refused;
   bool is_known = name.contains('.') || is_recovery_guc(name);
   for (const Guc& guc : known_gucs()) {
@@ -197,7 +199,7 @@ std::optional<RefusedSetting> why_refused(std::string_view name, const std::stri
     refused = why_refused(guc, value);
     if (!refused) return std::nullopt;
   }
-  if (!is_known) return RefusedSetting{.is_unknown = true, .wrong = "is not a setting of PostgreSQL", .right = {}};
+  if (!is_known) return RefusedSetting{.is_unknown = true, .wrong = "is not a PostgreSQL parameter", .right = {}};
   return refused;
 }
 

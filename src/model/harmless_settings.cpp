@@ -24,7 +24,7 @@ constexpr auto kHarmlessKeys = std::to_array<HarmlessKeys>({
      "master_stop_timeout primary_start_timeout primary_stop_timeout synchronous_mode "
      "synchronous_mode_strict synchronous_node_count manage_synchronized_standby_slots "
      "synchronous_cross_site check_timeline max_timelines_history primary_race_backoff failsafe_mode pause"},
-    // A complaint shows what stands in place of one of these sections.
+    // A validation error shows the value that stands in place of one of these sections.
     {"",
      "log ctl restapi bootstrap postgresql standby_cluster matriarch embedded raft etcd etcd3 consul zookeeper "
      "exhibitor"},
@@ -114,7 +114,7 @@ bool is_one_of(std::string_view word, std::string_view words) {
   return std::ranges::contains(split(words, ' '), word);
 }
 
-// Whether the path lies in one of the sections, and `allows` the part of it that is left.
+// Whether the path lies in one of the sections, and `allows` accepts the rest of the path.
 template <typename Allows>
 bool is_allowed_in(std::string_view sections, PathParts path, Allows allows) {
   if (sections.empty()) return allows(path);

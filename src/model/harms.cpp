@@ -8,9 +8,9 @@
 namespace matriarch::model {
 namespace {
 
-constexpr std::size_t kMostHarms = 100;  // a tool may leave slots of ever new names; members and lasting slots are few
+constexpr std::size_t kMostHarms = 100;  // a tool may keep creating new slot names; members and lasting slots are few
 
-// Nothing: the event tells of none.
+// Returns nothing if the event raises no alert.
 std::optional<Harm> harm_told_by(const RecordedEvent& event, const MemberName& witness) {
   if (event.kind == kSlotLost || event.kind == kSlotDropped || event.kind == kConsumerAhead)
     return Harm{event.kind, text_at(event.details, "slot")};

@@ -1,5 +1,5 @@
-// The store's record of harm that has happened, and of how the primary last changed. It is made of events, and
-// outlasts the agents that saw them.
+// The store's record of persistent alerts, and of the last change of primary. It is built from events, and outlasts the
+// agents that saw them.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -17,10 +17,10 @@ namespace matriarch::model {
 // Each is the kind of an event, and the name of the check that shows it.
 inline constexpr const char *kSlotLost = "slot_lost", *kSlotDropped = "slot_dropped",
                             *kConsumerAhead = "consumer_ahead", *kHbaOverwritten = "hba_overwritten";
-// The event whose detail "finding" names a harm that is over.
+// The event whose detail "finding" names an alert that has ended.
 inline constexpr const char* kFindingEnded = "finding_ended";
 
-// A harm that somebody must still act on.
+// A persistent alert that somebody must still act on.
 struct Harm {
   std::string check;
   std::string subject;         // a slot, or a member
@@ -30,7 +30,7 @@ struct Harm {
   std::string copy = {};       // the file that keeps an overwritten pg_hba.conf
   std::string key() const { return check + ":" + subject; }
 };
-BOOST_DESCRIBE_STRUCT(Harm, (), (at, reason, came_from, copy))  // the others are its key
+BOOST_DESCRIBE_STRUCT(Harm, (), (at, reason, came_from, copy))  // the other fields form its key
 std::vector<Harm> harms_in(const boost::json::object& record);
 bool has_harm(const boost::json::object& record, const Harm& harm);
 // False if there is none with that key.
@@ -39,14 +39,14 @@ bool clear_harm(boost::json::object& record, const std::string& key);
 struct ChangeOfPrimary {
   std::string how;  // Takeover::how
   std::string to;
-  Timeline timeline;  // that it began
+  Timeline timeline;  // the timeline that it began
   bool may_have_lost = false;
   std::uint64_t lost_bytes = 0;  // at least
 };
 std::optional<ChangeOfPrimary> last_change_in(const boost::json::object& record);
 
 bool belongs_on_record(const RecordedEvent& event);
-// To do it twice changes nothing. The record stays bounded: beyond that, new harms other than lost slots are left out.
+// Idempotent. The record is bounded: when it is full, new alerts about dropped slots are left out.
 void put_on_record(boost::json::object& record, const RecordedEvent& event, const MemberName& witness);
 
 }  // namespace matriarch::model

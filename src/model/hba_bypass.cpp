@@ -9,12 +9,13 @@
 namespace matriarch::model {
 namespace {
 
-// The agent compares at each look. Beyond these the answer is that it cannot tell, which an operator may accept.
+// The agent makes this comparison at each check. Beyond these limits the result is that it cannot tell, which an
+// operator may accept.
 constexpr std::size_t kMostComparisons = 4'000'000, kMostBypasses = 200;
 
 using Lines = std::vector<const HbaRule*>;
 
-// Addresses that all lines treat alike: a network without the smaller ones in it, or the hosts of a name.
+// Addresses that all lines treat alike: a network without the smaller networks in it, or the hosts of a name.
 struct Region {
   std::optional<Network> network;
   std::string name = {};
@@ -37,7 +38,7 @@ Lines lines_for(const std::vector<HbaRule>& rules, const Region& region) {
   return lines;
 }
 
-// A name in a line that admits may be the router's.
+// A host name in an admitting line may be the router's.
 Lines lines_for_router(const std::vector<HbaRule>& rules, const HbaLogin& origin) {
   Lines lines = lines_for(rules, {parse_network(origin.address), origin.address});
   for (const HbaRule& rule : rules) {
@@ -47,7 +48,7 @@ Lines lines_for_router(const std::vector<HbaRule>& rules, const HbaLogin& origin
     if (rule.mistake.empty() && rule.type.starts_with("host") && rule.method != "reject" && !is_elsewhere)
       lines.push_back(&rule);
   }
-  // The line that PgBouncer needs beside it gives away nothing without a password that only that host has.
+  // The line for PgBouncer's own role admits nobody without a password that only the router's host has.
   std::erase_if(lines, [](const HbaRule* rule) { return std::ranges::all_of(rule->users, names_poolers); });
   std::ranges::sort(lines);
   return lines;
@@ -56,7 +57,7 @@ Lines lines_for_router(const std::vector<HbaRule>& rules, const HbaLogin& origin
 struct Attempt {
   std::string database, user;  // "all": one that no line names
   bool with_tls = false;
-  bool is_in_groups = false;  // groups and patterns are not known here, so both ways are tried
+  bool is_in_groups = false;  // groups and patterns are not known here, so both cases are tried
 };
 
 bool is_group(const std::string& word) {
@@ -121,7 +122,7 @@ class BypassSearch {
         const auto slips = [&](const std::string& into, const std::string& who) {
           if (!slips_in(lines, into, who, is_named)) return false;
           if (is_group(into) || is_group(who) || slips_in(lines, into, who, is_named, false)) return true;
-          // It may be in a group, and then that group is named.
+          // The client may be admitted only as a member of a group. If so, that group is reported instead.
           return std::ranges::none_of(
                      users, [&](const auto& one) { return is_group(one) && slips_in(lines, into, one, is_named); }) &&
                  std::ranges::none_of(
@@ -166,7 +167,7 @@ class BypassSearch {
         const HbaRule* own = deciding_line(lines, {database, user, with_tls, is_in_groups});
         const HbaRule* routed =
             deciding_line(of_router_, {database, user, router_.is_pooler() ? takes_tls_ : with_tls, is_in_groups});
-        // That a line trusts the router is the greater danger, and is told by itself.
+        // A line that trusts the router is the greater danger, and is reported separately.
         const bool is_trusted =
             routed != nullptr && (routed->method == "ident" || (routed->method == "trust" && takes_password(*routed)));
         if (routed == nullptr || routed->method == "reject" || (is_trusted && !router_.is_pooler())) continue;

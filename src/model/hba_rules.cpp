@@ -13,7 +13,7 @@
 namespace matriarch::model {
 namespace {
 
-// `words` has a blank between two of them.
+// `words` is separated by blanks.
 bool is_one_of_words(std::string_view word, std::string_view words) {
   return !word.contains(' ') && fmt::format(" {} ", words).contains(fmt::format(" {} ", word));
 }
@@ -47,24 +47,24 @@ std::optional<std::string> address_bits(const std::string& address) {
   return bits;
 }
 
-// These return the mistake. `next` is the first field that is not read yet.
+// These return the error, or "". `next` is the first field that has not been read yet.
 std::string read_hba_address(HbaRule& rule, std::size_t& next) {
-  if (rule.fields[next].size() > 1) return "a line takes one address";
+  if (rule.fields[next].size() > 1) return "only one address is allowed per line";
   rule.host = rule.fields[next++].front();
   const std::string& text = rule.host.text;
   const std::size_t slash = text.find('/');
   const auto bits = address_bits(text.substr(0, slash));
-  if (!bits) return slash == std::string::npos ? "" : fmt::format("'{}' is no network", text);
+  if (!bits) return slash == std::string::npos ? "" : fmt::format("'{}' is not a valid network address", text);
   std::size_t length = 0;
   if (slash != std::string::npos) {
     const auto [end, error] = std::from_chars(text.data() + slash + 1, text.data() + text.size(), length);
     if (error != std::errc() || end != text.data() + text.size() || length >= bits->size())
-      return fmt::format("'{}' is no network", text);
+      return fmt::format("'{}' is not a valid network address", text);
   } else {
     const auto mask = address_bits(rule.fields[next++].front().text);
     if (!mask || mask->size() != bits->size())
-      return fmt::format("the address needs a mask: {}/{}", text, bits->size() - 1);
-    if (mask->contains("01")) return {};  // no prefix: as little is known of it as of a name
+      return fmt::format("the address needs a mask, for example {}/{}", text, bits->size() - 1);
+    if (mask->contains("01")) return {};  // the mask is not a prefix: treat it like a host name
     length = static_cast<std::size_t>(std::ranges::count(*mask, '1'));
   }
   rule.network = bits->substr(0, 1 + length);
@@ -96,10 +96,10 @@ std::string mistake_of_method(const HbaRule& rule, int version) {
   const bool is_local = rule.type == "local";
   if (!is_one_of_words(rule.method, "trust reject scram-sha-256 md5 password gss ident peer ldap radius cert pam") &&
       (rule.method != "oauth" || version < 180000))
-    return fmt::format("'{}' is no method", rule.method);
+    return fmt::format("'{}' is not a valid authentication method", rule.method);
   if (rule.method == (is_local ? "gss" : "peer") || (rule.method == "cert" && rule.type != "hostssl"))
-    return fmt::format("{} is no method for {}", rule.method, rule.type);
-  // One of each group (hba.c, parse_hba_line).
+    return fmt::format("{} authentication is not supported for {} connections", rule.method, rule.type);
+  // One option of each group is required (hba.c, parse_hba_line).
   constexpr std::pair<std::string_view, std::string_view> kNeeded[] = {
       {"ldap", "ldapbasedn ldapprefix ldapsuffix ldapurl"},
       {"radius", "radiusservers"},
@@ -111,12 +111,12 @@ std::string mistake_of_method(const HbaRule& rule, int version) {
       return is_one_of_words(option.substr(0, option.find('=')), needed.second);
     };
     if (rule.method == needed.first && std::ranges::none_of(rule.options, is_needed))
-      return fmt::format("{} needs one of these options: {}", rule.method, needed.second);
+      return fmt::format("{} authentication requires one of these options: {}", rule.method, needed.second);
   }
   for (const auto& option : rule.options) {
     if (!fits_method(rule, option, version))
-      return fmt::format("the option '{}' is wrong for {} and {}", option.substr(0, option.find('=')), rule.type,
-                         rule.method);
+      return fmt::format("the option '{}' is not valid for {} connections with {} authentication",
+                         option.substr(0, option.find('=')), rule.type, rule.method);
   }
   return {};
 }
@@ -127,7 +127,7 @@ std::string read_hba_rule(HbaRule& rule, int version) {
   if (version >= 160000 && fields.size() == 2 && is_one_of_words(rule.type, "include include_if_exists include_dir"))
     return {};
   if (fields[0].size() > 1 || !is_one_of_words(rule.type, "local host hostssl hostnossl hostgssenc hostnogssenc"))
-    return "it begins with no type of connection, such as local, host or hostssl";
+    return "the line must begin with a connection type, such as local, host or hostssl";
   const bool is_local = rule.type == "local";
   if (fields.size() < (is_local ? 4U : 5U))
     return fmt::format("expected: {} DATABASE USER {}METHOD", rule.type, is_local ? "" : "ADDRESS ");
@@ -135,7 +135,7 @@ std::string read_hba_rule(HbaRule& rule, int version) {
   rule.users = fields[2];
   std::size_t next = 3;
   if (auto mistake = is_local ? "" : read_hba_address(rule, next); !mistake.empty()) return mistake;
-  if (next == fields.size() || fields[next].size() > 1) return "a line takes one method";
+  if (next == fields.size() || fields[next].size() > 1) return "exactly one authentication method is required per line";
   rule.method = fields[next][0].text;
   while (++next < fields.size()) {
     for (const auto& option : fields[next]) rule.options.push_back(option.text);
@@ -209,19 +209,20 @@ HbaVerdict authenticate(const HbaRule& rule, const HbaLogin& login) {
   };
   const bool wants_password = is_one_of_words(rule.method, "scram-sha-256 md5 password");
   const bool asks_kernel = rule.type == "local" && is_one_of_words(rule.method, "peer ident") && rule.options.empty();
-  if (rule.method == "reject") return refuses("rejects it");
+  if (rule.method == "reject") return refuses("rejects the connection");
   if (wants_certificate(rule) && !login.has_certificate)
-    return refuses("asks for a certificate, and no sslcert is configured");
-  if (wants_password && !login.has_password) return refuses("asks for a password, and none is configured");
+    return refuses("requires a client certificate, but no sslcert is configured");
+  if (wants_password && !login.has_password) return refuses("requires a password, but none is configured");
   if (rule.method == "scram-sha-256" && login.has_md5_verifier)
-    return refuses("cannot use its password, which is stored as MD5");
+    return refuses("requires SCRAM, but the user's password is stored as MD5");
   if (asks_kernel && login.system_user != login.user)
-    return refuses("goes by the system's user, which is " + login.system_user);
+    return refuses("authenticates by the operating system user, which is " + login.system_user);
   if (!wants_certificate(rule) && (wants_password || asks_kernel || rule.method == "trust")) return {};
   return {.kind = HbaVerdict::kUnsure};
 }
 
-// The first line that matches decides. Where that is not known, all that may be the first have to agree.
+// The first matching line decides. If it is not known which line that is, all lines that may be the first have to
+// agree.
 HbaVerdict judge_attempt(const std::vector<HbaRule>& rules, const HbaLogin& login, bool with_tls) {
   HbaVerdict last{HbaVerdict::kRefused, "no line matches"};
   std::vector<HbaVerdict::Kind> outcomes;
@@ -237,7 +238,7 @@ HbaVerdict judge_attempt(const std::vector<HbaRule>& rules, const HbaLogin& logi
     outcomes.push_back(authenticate(rule, login).kind);
   }
   if (last.kind != HbaVerdict::kUnsure && std::ranges::count(outcomes, last.kind) == std::ssize(outcomes)) return last;
-  return {HbaVerdict::kUnsure, fmt::format("it depends on '{}'", fmt::join(deciding, "', '"))};
+  return {HbaVerdict::kUnsure, fmt::format("the result depends on '{}'", fmt::join(deciding, "', '"))};
 }
 
 bool has_all_words(const HbaField& wide, const HbaField& narrow) {
@@ -247,7 +248,7 @@ bool has_all_words(const HbaField& wide, const HbaField& narrow) {
   });
 }
 
-// A server's own networks are not known, and usually hold its routers.
+// A server's own networks are not known, and usually contain its routers.
 HbaMatch trusts(const std::vector<HbaRule>& rules, const HbaRule& rule, const HbaLogin& origin, bool with_tls) {
   if (!rule.mistake.empty() || !is_one_of_words(rule.method, "trust ident") || wants_certificate(rule) ||
       (is_keyword(rule.host, "samehost") && !origin.is_from_same_host))
@@ -277,7 +278,7 @@ std::vector<HbaRule> parse_hba(const HbaLines& lines, int version) {
     rule = {};
   };
   for (std::size_t at = 0; at < lines.size(); ++at) {
-    std::istringstream stream(lines[at] + "\n");  // an item of a YAML list may hold several
+    std::istringstream stream(lines[at] + "\n");  // an item of a YAML list may hold several lines
     for (std::string line; std::getline(stream, line);) {
       if (rule.text.empty()) rule.at = at;
       if (line.ends_with('\r')) line.pop_back();
@@ -302,7 +303,7 @@ bool shadows(const HbaRule& earlier, const HbaRule& later) {
          has_all_words(earlier.users, later.users);
 }
 
-// With sslmode prefer or allow, libpq tries the other way when one is refused.
+// With sslmode prefer or allow, libpq retries with the opposite TLS setting when the first attempt is refused.
 HbaVerdict judge_login(const std::vector<HbaRule>& rules, const HbaLogin& login) {
   HbaVerdict plain = judge_attempt(rules, login, false), encrypted = judge_attempt(rules, login, true);
   return !login.may_use_tls || (login.may_be_plain && plain.kind < encrypted.kind) ? plain : encrypted;

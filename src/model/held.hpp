@@ -1,5 +1,5 @@
-// A member that a restore or an upgrade holds says so in its key. It takes no part in the cluster, so the rules do not
-// see that key.
+// A member that a restore or an upgrade holds publishes that in its key. It takes no part in the cluster, so the rules
+// do not see that key.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 
 namespace matriarch::model {
 
-inline constexpr std::string_view kHeld = "held";  // its state
+inline constexpr std::string_view kHeld = "held";  // the member's state
 
 inline bool is_held(const Member& member) {
   return member.state == kHeld;

@@ -1,4 +1,4 @@
-// What a host must have to run a copy of a cluster. A member tells it to a host that is about to join.
+// What a host needs in order to run a standby of a cluster. A member reports it to a host that is about to join.
 #pragma once
 
 #include <map>
@@ -17,7 +17,7 @@ struct HostNeeds {
   std::string library_path = "$libdir";        // dynamic_library_path
   std::map<std::string, std::string> locales;  // with the version of the C library, if data is sorted by it
   bool pgbackrest = false;
-  std::map<std::string, std::string> icu_locales = {};  // that text is sorted by, with the version of their collation
+  std::map<std::string, std::string> icu_locales = {};  // with their collation versions, if text is sorted by them
 };
 BOOST_DESCRIBE_STRUCT(HostNeeds, (), (libraries, library_path, locales, pgbackrest, icu_locales))
 

@@ -1,5 +1,5 @@
-// `matriarch.import` of the dynamic configuration: this cluster is a side of an import. While it is the closed one, its
-// routers lead to the other.
+// `matriarch.import` of the dynamic configuration: this cluster is one side of an import. While it is the inactive
+// side, its routers send clients to the other side.
 #pragma once
 
 #include "model/cluster.hpp"
@@ -19,7 +19,7 @@ BOOST_DESCRIBE_STRUCT(ListedMember, (), (name, host, port, api_url))
 struct ClusterAddress {
   std::string scope;
   std::vector<ListedMember> members;
-  std::string authority;  // of its members' certificates, as PEM; empty: the system's, or no TLS
+  std::string authority;  // the CA of its members' certificates, as PEM; empty: the system's CAs, or no TLS
 
   // "host=a,b port=5432,5432"
   std::string hosts() const;
@@ -28,7 +28,7 @@ BOOST_DESCRIBE_STRUCT(ClusterAddress, (), (scope, members, authority))
 ClusterAddress address_of(const Cluster& cluster, std::string scope);
 
 struct ImportRoute {
-  ClusterAddress other;  // without members where the routers do not follow
+  ClusterAddress other;  // has no members if the routers are not redirected
   bool is_closed = false;
   bool is_final = false;  // the import has ended, and this cluster may be switched off
 };

@@ -29,7 +29,7 @@ concept Map = requires { typename T::mapped_type; };
 
 // kStartPrimary is "start-primary".
 std::string name_of_enumerator(std::string_view identifier);
-// Null also for a null.
+// Returns null also for a JSON null.
 const json::value* find(const json::object& object, std::string_view key);
 
 template <typename T>
@@ -72,7 +72,7 @@ json::value write(const T& value) {
   }
 }
 
-// Passes over whatever has another type than its place, and remembers the first such value.
+// Skips values of an unexpected type, and remembers the first such value.
 class Reader {
  public:
   // False, and `value` stays as it is, if `from` itself does not fit.

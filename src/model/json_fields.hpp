@@ -1,8 +1,8 @@
 // The one way to read JSON: our own documents with decode(), and those of Patroni, a store or a tool field by field.
 //
-// Nothing here fails. A field that is missing or of another type reads as empty, and so does every field of what is no
-// object. So calls can be nested: text_at(object_at(answer, "patroni"), "version"). A reference lives as long as the
-// document.
+// Nothing here fails. A field that is missing or of another type reads as empty, and so does every field of a value
+// that is not an object. So calls can be nested: text_at(object_at(answer, "patroni"), "version"). A reference lives as
+// long as the document.
 #pragma once
 
 #include "model/json_codec.hpp"
@@ -32,7 +32,7 @@ bool flag_at(JsonFields fields, std::string_view key, bool otherwise = false);
 const boost::json::value* find_by_path(JsonFields fields, std::string_view path);
 std::string text_by_path(JsonFields fields, std::string_view path);
 
-// To change an object within another. Null where there is none; the second makes one there.
+// For changing a nested object. If it is missing, the first returns null and the second creates it.
 boost::json::object* section_at(boost::json::object& tree, std::string_view key);
 boost::json::object& make_section(boost::json::object& tree, std::string_view key);
 
@@ -43,7 +43,8 @@ T field_at(JsonFields fields, std::string_view key, T otherwise = {}) {
   return codec::Reader().read(value_at(fields, key), field) ? field : otherwise;
 }
 
-// One of our documents. What is missing, or of another type, keeps its default. What is not known is passed over.
+// Reads one of our documents. A field that is missing, or of another type, keeps its default. Unknown fields are
+// skipped.
 template <codec::Struct T>
 T decode(JsonFields fields) {
   T value{};

@@ -222,7 +222,7 @@ std::string_view leading(std::string_view text, std::string_view characters) {
   return text.substr(0, text.find_first_not_of(characters));
 }
 
-// Longer numbers than these, such as those of accounts and cards, are none of PostgreSQL's.
+// Longer numbers, such as those of accounts and cards, do not come from PostgreSQL.
 bool is_figure(std::string_view word) {
   constexpr std::size_t kLongestNumber = 12, kLengthOfWalFileName = 24;
   if (leading(word, kDigits) == word) return word.size() <= kLongestNumber || word.size() == kLengthOfWalFileName;
@@ -276,7 +276,7 @@ std::size_t length_of_placeholder(char kind, std::string_view text, std::string_
   }
 }
 
-// How far the text follows the message.
+// How many characters of the text match the message.
 std::size_t matched_length(std::string_view message, std::string_view text) {
   const auto words_of = [](std::string_view part) { return part.substr(0, part.find('%')); };
   std::string_view rest = text;

@@ -5,8 +5,8 @@
 
 namespace matriarch::model {
 
-// The longest beginning of the text that follows a known message; empty if there is none. A function can log any
-// text, also from a background worker, so neither the prefix nor the severity of a line says whose words these are.
+// The longest prefix of the text that matches a known message; empty if there is none. A function can log any text,
+// also from a background worker, so neither the line's prefix nor its severity shows who wrote the text.
 std::string_view known_beginning_of(std::string_view text);
 
 }  // namespace matriarch::model

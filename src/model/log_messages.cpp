@@ -57,7 +57,7 @@ bool begins_with_log_time(std::string_view text) {
   return text.size() >= kShape.size() && std::equal(kShape.begin(), kShape.end(), text.begin(), fits);
 }
 
-// Removes the first record, or a line that begins none, from the text. No fields unless it is a whole record.
+// Removes the first record, or a line that begins no record, from the text. Returns fields only for a complete record.
 std::vector<std::string> take_csv_record(std::string_view& text) {
   const bool is_record = begins_with_log_time(text);
   std::vector<std::string> fields(1);
@@ -88,7 +88,7 @@ std::string prefix_of(std::string_view time, std::string_view pid, std::string_v
 
 }  // namespace
 
-// By the first label in the line, since texts of clients may hold more of them.
+// Uses the first label in the line, because a client's text may contain more labels.
 LogMessage message_of_line(std::string_view line) {
   constexpr std::string_view kColon = ":  ";
   if (line.starts_with('\t')) return {};

@@ -9,11 +9,11 @@ namespace matriarch::model {
 
 struct LogMessage {
   std::string prefix = {};  // as log_line_prefix has made it. Of csvlog and jsonlog: "TIME [PID] USER@DATABASE "
-  std::string label = {};   // in English: "FATAL", "DETAIL". Empty: this is no message
+  std::string label = {};   // in English: "FATAL", "DETAIL". Empty: this is not a message
   std::string sqlstate = {}, text = {}, detail = {}, hint = {};
 };
 
-// Of a line of stderr, where DETAIL and HINT are messages of their own. A line that continues another is none.
+// Parses a line of stderr, where DETAIL and HINT are messages of their own. A continuation line is not a message.
 LogMessage message_of_line(std::string_view line);
 
 // Each takes the end of a file, which may begin and end within a record.

@@ -16,8 +16,8 @@ constexpr std::size_t kLongestPrefix = 200;  // also bounds the recursion of std
 constexpr std::string_view kTime =
     R"(\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d([.,]\d{1,6})?( [A-Z]{3,4}\b| ?[+-]\d\d(:?\d\d)?)?)";
 
-// log_line_prefix can have any text of a client in it. So can a piece of a long statement: a full pipe tears that
-// apart, and puts the next message behind the piece.
+// log_line_prefix can contain any text of a client. The prefix can also be a piece of a long statement: a full pipe
+// splits the statement, and puts the next message after the piece.
 std::string known_parts_of_prefix(const std::string& prefix) {
   static const std::regex kPart(fmt::format(R"({}|\[\d{{1,7}}\]( [\w-]+@[\w-]+)?)", kTime));
   const std::string searched = prefix.substr(0, kLongestPrefix);
@@ -43,8 +43,8 @@ std::string without_statements(const std::vector<LogMessage>& messages) {
   return kept;
 }
 
-// These programs read no rows. A line that continues a message of PostgreSQL begins with white space, so it cannot
-// pass for one of theirs.
+// These programs read no rows. A line that continues a message of PostgreSQL begins with white space, so it cannot be
+// mistaken for one of their lines.
 bool is_of_known_program(std::string_view line) {
   static const std::regex kBeginning(fmt::format(
       R"({journal}systemd\[1\]: |({journal}[\w.@-]+\[\d+\]: )?({time} ){{0,2}}({ours}|{pgbackrest}))",
@@ -64,7 +64,7 @@ std::string known_part_of_line(std::string_view line) {
     const bool is_whole = message.label.empty() || message.prefix.ends_with(" UTC [matriarch] ");
     return is_whole ? fmt::format("{}\n", line) : line_of(message.prefix, message.label, message.text);
   }
-  // Behind a label that is not known, or in a continued line, a statement may have a label of its own in it.
+  // After an unknown label, or in a continuation line, a statement may contain text that looks like a label.
   const bool is_message = !message.label.empty() && !message.prefix.contains(":  ") && !message.prefix.contains('\t');
   if (!is_message) return fmt::format("{}\n", kLeftOut);
   return line_of(known_parts_of_prefix(message.prefix), message.label, message.text);

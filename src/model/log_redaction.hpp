@@ -1,6 +1,5 @@
-// PostgreSQL's log without the users' statements and values, for whoever is not an administrator of the cluster.
-// Of each message the time, the pid and the severity stay, and as much of its text as is known
-// (model/known_log_messages.hpp).
+// PostgreSQL's log without the users' statements and values, for readers who are not administrators of the cluster.
+// Each message keeps its time, pid and severity, and as much of its text as is known (model/known_log_messages.hpp).
 #pragma once
 
 #include <string>

@@ -24,7 +24,7 @@ std::string path_below(const std::string& path, std::string_view key) {
 }
 
 // A harmless setting can still have a password inside its text, as a line of pg_hba or a URL can. People put blanks
-// into the password of a URL, so its login ends at the last @.
+// into the password of a URL, so its credentials end at the last @.
 std::string text_with_masks(std::string_view text) {
   std::string shown = without_secrets(text);
   const std::size_t scheme = shown.find("://"), at = shown.rfind('@');
@@ -47,7 +47,7 @@ json::value covered(json::value value, const std::string& path) {
   return value;
 }
 
-// Stars are a mask only where a secret would be masked. Those of a log_line_prefix are none.
+// Asterisks are a mask only where a secret would be masked. Those in a log_line_prefix are not.
 bool is_mask(const std::string& text, const std::string& path) {
   if (!text.contains(kStars)) return false;
   if (text == kStars || !is_harmless_setting(path)) return true;
@@ -66,11 +66,12 @@ bool has_mask(const json::value& value, const std::string& path) {
 }
 
 std::unexpected<std::string> stands_for_nothing(const std::string& path) {
-  return std::unexpected(fmt::format(
-      "{} has the mask {}, and no stored value there looks like that: write the secret itself", path, kStars));
+  return std::unexpected(
+      fmt::format("{} contains the mask {}, but no stored value matches it: specify the real value", path, kStars));
 }
 
-// Items move when a line of pg_hba is added, so they are found by their looks. Those that look alike keep their order.
+// Items move when a line of pg_hba is added, so they are matched by their masked text. Items with the same masked text
+// keep their order.
 Result<void> uncover_items(json::array& sent, const json::value& stored, const std::string& path) {
   std::map<std::string, std::vector<json::value>> stored_by_looks;
   std::map<std::string, std::vector<json::value*>> sent_by_looks;
@@ -88,7 +89,8 @@ Result<void> uncover_items(json::array& sent, const json::value& stored, const s
     const bool are_same = std::ranges::count(real, real.front()) == std::ssize(real);
     if (!are_same && real.size() != items.size()) {
       return std::unexpected(fmt::format(
-          "{} has items that differ only behind the mask {}: keep all of those, or write their secrets", path, kStars));
+          "{} has items that differ only in the part masked as {}: keep all of them, or specify their real values",
+          path, kStars));
     }
     for (std::size_t i = 0; i < items.size(); ++i) *items[i] = real[are_same ? 0 : i];
   }

@@ -132,7 +132,7 @@ void write_fields(const MemberState& state, bool is_patroni, json::object& docum
   }
 }
 
-// The field `disk_trouble`, by which 0.4.0 knows who should not lead.
+// The field `disk_trouble`, from which 0.4.0 learns that a member should not be the primary.
 std::string disk_trouble_in(const MemberState& state) {
   const std::string of_disks = to_text(state.troubles, Topic::kDisks);
   return of_disks.empty() ? to_text(state.troubles, Topic::kHealthCommand) : of_disks;
@@ -189,7 +189,7 @@ std::string complaint_in(const MemberState& state) {
 }
 
 MemberState read_member_state(const json::object& patroni, const json::object& status) {
-  std::uint32_t timeline = 0;  // also where it is not known
+  std::uint32_t timeline = 0;  // 0 also means that it is not known
   read_at(patroni, "timeline", timeline);
   MemberState state{.timeline = timeline != 0 ? std::optional(timeline) : std::nullopt};
   read_at(patroni, "state", state.state);
@@ -217,7 +217,7 @@ Milliseconds replay_time_of(const MemberState& state) {
 
 PeerStatus peer_status_of(const MemberState& state) {
   if (!state.has_positions) {
-    return {.error = "PostgreSQL does not serve there",
+    return {.error = "PostgreSQL on that member is not answering queries",
             .has_stepped_down = state.role == "demoted" || state.role == "replica"};
   }
   PeerStatus status{.reachable = true,

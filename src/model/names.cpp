@@ -9,11 +9,11 @@ namespace matriarch::model {
 
 std::optional<std::string> why_never_synchronous(const MemberName& name) {
   constexpr std::size_t kLongest = 63;  // NAMEDATALEN - 1
-  if (name.text.size() > kLongest) return fmt::format("is cut by PostgreSQL after {} bytes", kLongest);
-  if (name.text.find(',') != std::string::npos) return "has a comma, which separates the names in /sync";
+  if (name.text.size() > kLongest) return fmt::format("is truncated by PostgreSQL to {} bytes", kLongest);
+  if (name.text.find(',') != std::string::npos) return "contains a comma, which separates the names in the /sync key";
   const bool is_plain = std::all_of(name.text.begin(), name.text.end(), [](char c) { return c >= ' ' && c <= '~'; });
   if (is_plain) return std::nullopt;
-  return "has characters that PostgreSQL replaces (it keeps ASCII only)";
+  return "contains characters that PostgreSQL replaces (it keeps only printable ASCII)";
 }
 
 bool SystemId::valid() const {

@@ -1,4 +1,4 @@
-// A step of advice: where, what, and whether a script may run it. Its text is made last, and nobody takes that apart.
+// A step of advice: where, what, and whether a script may run it. Its text is built last, and is never parsed.
 #pragma once
 
 #include <boost/describe.hpp>
@@ -9,15 +9,15 @@ namespace matriarch::model {
 
 // {matriarch}, {cluster}, {member} and {unit} are filled in by whoever shows it.
 struct NextStep {
-  // Their names are on the wire.
+  // The names of these kinds are sent between members.
   enum class Kind {
-    kProse,       // it takes a person: to look, to decide, or to edit
+    kProse,       // a person has to check, decide, or edit something
     kCommand,     // for a shell, as root
     kIncomplete,  // a command that opens an editor, or has a word in capitals to fill in
     kSql,         // for that member's server, as a superuser; a statement at a time
   };
   BOOST_DESCRIBE_NESTED_ENUM(Kind, kProse, kCommand, kIncomplete, kSql)
-  static constexpr const char* kMember = "{member}";  // as `host`: the one that the finding is about
+  static constexpr const char* kMember = "{member}";  // as `host`: the member that the finding is about
 
   std::string action = {};  // empty: there is no step
   std::string remark = {};

@@ -1,4 +1,5 @@
-// Patroni's API tells some things only in words, and ours says the same for its clients. They are read here alone.
+// Patroni's API reports some things only as text, and ours sends the same text for its clients. That text is parsed
+// only here.
 #pragma once
 
 #include <string>
@@ -8,15 +9,15 @@
 
 namespace matriarch::model {
 
-// What a member means by an answer that is no success.
+// What a member means by an unsuccessful response.
 enum class ApiRefusal {
   kOther,
   kNoSuchEndpoint,
-  kOutcomeUnknown,    // of a switchover or failover, which may go on
-  kNotSynchronous,    // its candidate
+  kOutcomeUnknown,    // of a switchover or failover, which may still be running
+  kNotSynchronous,    // the candidate is not a synchronous standby
   kConditionsNotMet,  // of a restart
   kRestarting,
-  kBusy,  // with another task than a restart
+  kBusy,  // with a task other than a restart
   kNoStore,
 };
 

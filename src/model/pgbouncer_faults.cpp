@@ -46,8 +46,9 @@ bool with_unverified_server(const ConsoleRow& config) {
   return !cell_of(config, "server_tls_sslmode").starts_with("verify");
 }
 
-constexpr std::string_view kAnybodyCrashesIt = "anybody can crash it", kAnybodyHangsIt = "anybody can make it hang";
-constexpr std::string_view kServerStopsIt = "a forged server can stop it";
+constexpr std::string_view kAnybodyCrashesIt = "an unauthenticated client can crash it",
+                           kAnybodyHangsIt = "an unauthenticated client can make it hang";
+constexpr std::string_view kServerStopsIt = "a malicious server can stop it";
 
 // Left out are faults of features that no generated file uses: LDAP, PAM, cleartext passwords, stats_users, and KILL
 // or removal of a database that has clients.
@@ -56,7 +57,7 @@ constexpr std::array<PgbouncerFault, 14> kPgbouncerFaults{{
     {"CVE-2026-145683", 0, 12602, in_transaction_pool, "a user can run SQL as another user"},
     {"CVE-2026-145680", 0, 12602, with_scram_for_all, "a removed user can log in without a password"},
     {"CVE-2026-145678", 0, 12602, with_other_auth_query, "a user without a valid password may log in"},
-    {"incomplete pipelines", 0, kPgbouncerWithPipelines, in_transaction_pool, "half of a pipeline can commit"},
+    {"incomplete pipelines", 0, kPgbouncerWithPipelines, in_transaction_pool, "part of a pipeline can be committed"},
     {"CVE-2026-6664", 0, 12502, in_any_configuration, kAnybodyCrashesIt},
     {"CVE-2026-19888", 0, 12600, in_any_configuration, kAnybodyCrashesIt},
     {"CVE-2026-145687", 12300, 12602, with_logged_connections, kAnybodyCrashesIt},

@@ -24,10 +24,11 @@ inline constexpr std::string_view kSafeAuthQuery =
     "SELECT usename, passwd FROM pg_catalog.pg_shadow WHERE usename OPERATOR(pg_catalog.=) $1 AND passwd IS NOT NULL "
     "AND (valuntil IS NULL OR valuntil OPERATOR(pg_catalog.>) pg_catalog.now())";
 
-// The CVEs of that version which its package's changelog names, and has therefore backported.
+// The CVEs of that version which its package's changelog names, and whose fixes the package has therefore backported.
 std::vector<std::string> backported_fixes(int version, std::string_view changelog);
 
-// The faults that neither `config` (SHOW CONFIG) avoids nor `fixes` has, each with its effect. The worst comes first.
+// The faults that are neither avoided by `config` (SHOW CONFIG) nor listed in `fixes`, each with its effect. The worst
+// comes first.
 std::vector<std::string> open_pgbouncer_faults(int version, const ConsoleRow& config,
                                                const std::vector<std::string>& fixes);
 

@@ -1,4 +1,4 @@
-// What the samples have in the place of a secret. Everybody knows it.
+// Whether this is the text that the sample files have in place of a secret, and which everybody therefore knows.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 namespace matriarch::model {
 
 bool is_placeholder(std::string_view text);
-// The keys of the secrets that let somebody into this node and have one, with commas; empty: none.
+// The keys of the secrets that give access to this node and still have a placeholder, separated by commas; empty: none.
 std::string keys_with_placeholders(const Settings& settings);
 
 }  // namespace matriarch::model

@@ -1,4 +1,4 @@
-// The tables of PgBouncer's console, read by the names of their columns. Pure.
+// The results of PgBouncer's SHOW commands, read by the names of their columns. Pure.
 #pragma once
 
 #include <chrono>
@@ -9,8 +9,9 @@
 
 namespace matriarch::model {
 
-// The console refuses to pause its own database, so this changes nothing. The refusal tells whether all databases are
-// paused, also before 1.19, which has brought SHOW STATE (PgBouncer's admin.c). It is an error in PgBouncer's log.
+// The console refuses to pause its own database, so this changes nothing. The refusal shows whether all databases are
+// paused, also before 1.19, which introduced SHOW STATE (PgBouncer's admin.c). It appears as an error in PgBouncer's
+// log.
 inline constexpr const char* kAskWhetherPaused = "PAUSE pgbouncer";
 inline constexpr const char *kRefusalIfPaused = "already suspended/paused", *kRefusalIfNot = "cannot pause admin db";
 
@@ -23,13 +24,14 @@ std::int64_t number_of(const ConsoleRow& row, const std::string& column);
 // SHOW CONFIG and SHOW STATE as one row.
 ConsoleRow by_key(const ConsoleTable& table);
 
-// By that row of SHOW CONFIG. Its PAUSE holds new clients at once, but is answered only when all sessions have ended.
+// `config` is SHOW CONFIG as one row. With session pooling, PAUSE holds new clients at once, but returns only when all
+// sessions have ended.
 bool pools_sessions(const ConsoleRow& config);
 inline constexpr std::chrono::milliseconds kForPauseOfSessions{10};
-// By SHOW CONFIG, too: a client finds what the one before it has left in the session.
+// Whether, according to SHOW CONFIG, a client sees the session state that the previous client has left.
 bool shares_sessions(const ConsoleRow& config);
 
-// SHOW STATE came with `peer_id`, in 1.19. Before, the question leaves a line in PgBouncer's log.
+// SHOW STATE came with `peer_id`, in 1.19. In earlier versions, the question leaves a line in PgBouncer's log.
 std::string question_of_pause(const ConsoleRow& config);
 bool says_paused(const ConsoleTable& answer);
 bool says_paused(const std::string& refusal);
@@ -37,14 +39,14 @@ bool says_paused(const std::string& refusal);
 // A row of SHOW POOLS.
 struct Pool {
   std::string database, user;
-  std::int64_t clients = 0, waiting = 0;       // those that wait are among the clients
-  std::int64_t servers = 0, busy_servers = 0;  // that have logged in
+  std::int64_t clients = 0, waiting = 0;       // `clients` includes those that wait
+  std::int64_t servers = 0, busy_servers = 0;  // connections that have logged in
   std::int64_t longest_wait_s = 0;
-  std::int64_t logins = 0;  // at the server, that are under way
+  std::int64_t logins = 0;  // server connections that are still logging in
   bool waits_for_login() const { return waiting > 0 && servers == 0; }
   bool may_be_paused() const { return waits_for_login() && logins == 0; }
 };
-// Without the console's own.
+// Without the console's own pool.
 std::vector<Pool> pools_in(const ConsoleTable& table);
 
 }  // namespace matriarch::model

@@ -11,9 +11,9 @@ RecordedEvent public_part_of(RecordedEvent event) {
     event.details[detail] = instead;
     event.details[kWithheld] = true;
   };
-  if (event.kind == "sessions_ended") withhold("sessions", "`matriarch events` names them");
+  if (event.kind == "sessions_ended") withhold("sessions", "run `matriarch events` to see the sessions");
   if (event.kind == "api_request" && text_at(event.details, "request").contains("/matriarch/activity/end"))
-    withhold("answer", "`matriarch events --audit` names the session");
+    withhold("answer", "run `matriarch events --audit` to see the session");
   return event;
 }
 

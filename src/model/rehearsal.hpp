@@ -1,4 +1,5 @@
-// What a member has tried and found by itself. It is part of GET /matriarch/status, which anybody may read: no secrets.
+// The results of a member's readiness checks. They are part of GET /matriarch/status, which anybody may read, so they
+// contain no secrets.
 #pragma once
 
 #include <map>
@@ -24,11 +25,11 @@ BOOST_DESCRIBE_STRUCT(AdminText, (), (says, step))
 struct ProbeResult {
   static constexpr bool kOmitsDefaults = true;
   std::string says;       // follows the member's name
-  std::string next = {};  // the text of `step`. Version 0.4.0 sends and reads this alone
+  std::string next = {};  // the text of `step`. Version 0.4.0 sends and reads only this field
   bool unknown = false;
-  bool excused = false;               // an unknown that leaves the verdict alone
+  bool excused = false;               // an unknown that does not affect the verdict
   std::string if_serving = {};        // it counts only while this other member serves
-  bool unreached = false;             // no server has answered the login
+  bool unreached = false;             // no server has answered the connection attempt
   std::optional<NextStep> step = {};  // without this and `next`: the step of the check
   std::optional<AdminText> for_admin = {};
 };
@@ -36,18 +37,18 @@ BOOST_DESCRIBE_STRUCT(ProbeResult, (), (says, next, unknown, excused, if_serving
 
 struct Archiver {
   bool on = false;
-  bool fails = false;                                // its last attempt did
+  bool fails = false;                                // its last attempt failed
   std::optional<std::string> last_archived_at = {};  // ISO 8601; nothing: no file since its statistics were reset
 };
 BOOST_DESCRIBE_STRUCT(Archiver, (), (on, fails, last_archived_at))
 
-// What is only named, because the site may have chosen it.
+// Things that are only listed and not judged, because the user may have chosen them.
 struct Census {
   using Names = std::vector<std::string>;
   Names unsafe_settings = {};  // that are off, such as fsync
   Names weak_commits = {};     // roles and databases whose commits wait for no standby
   Names subscriptions = {}, disabled_subscriptions = {};
-  Names receivers = {};  // of WAL, that are neither members nor logical consumers
+  Names receivers = {};  // WAL receivers that are neither members nor logical consumers
   Names ways_in = {};
   std::optional<ServerLoad> load = {};
   std::optional<Archiver> archiver = {};
@@ -60,12 +61,12 @@ struct ComparedSetting {
   static constexpr bool kOmitsDefaults = true;
   std::string value;     // empty: the default
   bool altered = false;  // by ALTER SYSTEM
-  bool local = false;    // it may be fitted to a host or role
+  bool local = false;    // it may be specific to a host or role
 };
 BOOST_DESCRIBE_STRUCT(ComparedSetting, (), (value, altered, local))
 using ComparedSettings = std::map<std::string, ComparedSetting>;
 
-// The primary's pg_hba as far as a proxy can follow it, which sees only addresses.
+// The primary's pg_hba as far as a proxy, which sees only addresses, can enforce it.
 struct ProxyHba {
   std::string access_stamp;  // of the server when it was read
   std::vector<std::string> lines;

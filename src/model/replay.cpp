@@ -19,7 +19,7 @@ std::string list_of_sessions(const std::vector<ClientSession>& sessions, std::st
 
 std::string to_text(const std::vector<ClientSession>& sessions) {
   return list_of_sessions(sessions, [](const ClientSession& session) {
-    std::string text = session.user.empty() ? "a process of the server" : "user " + session.user;
+    std::string text = session.user.empty() ? "a background process" : "user " + session.user;
     if (!session.application.empty()) text += ", application " + session.application;
     if (!session.database.empty()) text += ", database " + session.database;
     return fmt::format("{} (pid {})", text, session.pid);

@@ -1,4 +1,4 @@
-// A standby's replay, and the sessions that hold it up.
+// A standby's replay, and the sessions that block it.
 #pragma once
 
 #include <string>
@@ -19,10 +19,10 @@ std::string to_text(const std::vector<ClientSession>& sessions);
 // The same for a reader without an admin's credentials: "session 7; ...".
 std::string pids_text(const std::vector<ClientSession>& sessions);
 
-// What keeps a standby from applying WAL that it has. A promotion ends a pause and a delay by itself.
+// What keeps a standby from applying WAL that it has. A promotion ends a pause and a delay automatically.
 enum class ReplayHold { kNothing, kSessions, kPause, kDelay };
 
-// As another member tells it.
+// As another member reports it.
 struct Replay {
   Lsn position;
   ReplayHold hold = ReplayHold::kNothing;
@@ -31,16 +31,16 @@ struct Replay {
   bool operator==(const Replay&) const = default;
 };
 
-// So much WAL is replayed in a fraction of a second.
+// This much WAL is replayed in a fraction of a second.
 inline constexpr std::uint64_t kSmallBacklog = std::uint64_t{16} << 20U;
 // The estimate for a standby whose replay rate has not been measured.
 constexpr Milliseconds usual_replay_time(std::uint64_t bytes) {
   constexpr std::uint64_t kBytesPerMillisecond = 64 << 10;
   return Milliseconds(bytes / kBytesPerMillisecond);
 }
-// For how long one order to free the replay holds.
+// How long one order to unblock the replay stays in effect.
 inline constexpr Milliseconds kFreeReplayFor{500};
-// How long a session may take to end, once it was told to.
+// How long a session may take to exit after it was terminated.
 inline constexpr Milliseconds kSessionEndsWithin{5'000};
 
 }  // namespace matriarch::model

@@ -10,7 +10,7 @@
 namespace matriarch::model {
 namespace {
 
-// 150004 is "15.4"; 90624 is "9.6.24", of the days when the second part was part of the major version.
+// 150004 is "15.4". 90624 is "9.6.24", from when the second number belonged to the major version.
 std::string version_text(int version) {
   if (version >= 100'000) return fmt::format("{}.{}", version / 10'000, version % 10'000);
   return fmt::format("{}.{}.{}", version / 10'000, version / 100 % 100, version % 100);
@@ -18,7 +18,7 @@ std::string version_text(int version) {
 
 std::optional<int> version_from_text(const std::string& text) {
   const auto number_at = [&](std::size_t at) {
-    std::uint16_t number = 0;  // stays so where there is none
+    std::uint16_t number = 0;  // stays 0 if there is no number
     std::from_chars(text.data() + at, text.data() + text.size(), number);
     return int{number};
   };

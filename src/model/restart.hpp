@@ -17,7 +17,7 @@ struct RestartConditions {
   std::optional<Milliseconds> timeout;  // for the server to come up
   bool operator==(const RestartConditions&) const = default;
 };
-// As Patroni publishes them.
+// In the form in which Patroni publishes them.
 boost::json::object to_json(const RestartConditions& conditions);
 
 struct AppointedTime {
@@ -34,7 +34,7 @@ struct ScheduledRestart {
 };
 // As the member key has it.
 boost::json::object to_json(const ScheduledRestart& restart);
-// Nothing unless all of it can be read: without one of its conditions it would be another restart.
+// Returns nothing unless all of it can be read: without one of its conditions it would be a different restart.
 std::optional<ScheduledRestart> read_scheduled_restart(const boost::json::value& written);
 
 }  // namespace matriarch::model

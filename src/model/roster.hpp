@@ -1,4 +1,4 @@
-// Who belongs to a cluster. A member's own key goes with its session; its entry here stays.
+// The members that belong to a cluster. A member's own key expires with its session; its entry here stays.
 #pragma once
 
 #include <map>
@@ -14,7 +14,7 @@ struct RosterEntry {
   State state = State::kPresent;
   WallTime last_seen{};
   std::string conn_url = {}, api_url = {};
-  std::string unit = {};  // of systemd; empty: not known
+  std::string unit = {};  // its systemd unit; empty: not known
   bool is_removed() const { return state == State::kRemoved; }
   bool operator==(const RosterEntry&) const = default;
 };
@@ -26,7 +26,7 @@ struct Roster {
   bool operator==(const Roster&) const = default;
 };
 
-// Of an agent whose member was removed. The same as system::kRemoved.
+// The exit code of an agent whose member was removed. The same as system::kRemoved.
 inline constexpr int kExitRemoved = 79;
 
 }  // namespace matriarch::model

@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* kAnyOtherName = "*";
 
-// A member that has joined later sees it as those on other hosts do.
+// A member that joined later sees the router at the same address as the members on other hosts do.
 std::string source_at(const Router& router, const std::string& member) {
   if (const auto known = router.sources.find(member); known != router.sources.end()) return known->second;
   for (const auto& [name, source] : router.sources) {
@@ -25,7 +25,7 @@ bool is_only_for_replication(const HbaRule& rule) {
   return rule.databases == HbaField{{.text = "replication"}};
 }
 
-// A group stands for a user of its name, whom its lines match.
+// A group is represented by a user of the same name, which the group's lines match.
 std::set<std::string> names_in_field(const std::vector<HbaRule>& rules, HbaField HbaRule::* field) {
   const std::set<std::string_view> keywords{"all", "replication", "sameuser", "samerole", "samegroup"};
   std::set<std::string> names{kAnyOtherName};
@@ -47,7 +47,7 @@ HbaVerdict::Kind best_login(const std::vector<HbaRule>& rules, HbaLogin login, c
   return best;
 }
 
-// The lines that let in from other hosts, as if they were for every address.
+// The lines that admit clients from other hosts, rewritten to match every address.
 std::vector<HbaRule> for_any_address(std::vector<HbaRule> rules) {
   std::erase_if(rules, [](const HbaRule& rule) {
     const std::string& host = rule.host.text;
@@ -60,7 +60,7 @@ std::vector<HbaRule> for_any_address(std::vector<HbaRule> rules) {
 
 }  // namespace
 
-// PgBouncer takes TLS where it is offered, and does not try again without.
+// PgBouncer uses TLS where it is offered, and does not try again without it.
 RouterAccess::RouterAccess(Router router, const std::string& member, bool takes_tls, std::set<std::string> member_users)
     : router_(std::move(router)),
       origin_{.address = source_at(router_, member),
@@ -83,8 +83,8 @@ std::vector<TrustingLine> RouterAccess::trusting_lines(const std::vector<HbaRule
 }
 
 std::string_view RouterAccess::danger() const {
-  return router_.is_pooler() ? "only PgBouncer checks passwords, and whoever breaks into it needs none"
-                             : "whoever reaches that port gets in without a password";
+  return router_.is_pooler() ? "only PgBouncer checks passwords, and anyone who compromises it can log in without one"
+                             : "anyone who can reach the router's port can log in without a password";
 }
 
 std::vector<std::string> RouterAccess::bypasses(const std::vector<HbaRule>& rules, bool has_plain_clients) const {

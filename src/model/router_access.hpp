@@ -1,5 +1,5 @@
-// Who gets in through a router. Behind it pg_hba sees only the router's address, whoever the client is. `route`, each
-// change of pg_hba and `status` all ask here. Pure.
+// Which clients can connect through a router. Behind a router, pg_hba sees only the router's address, whoever the
+// client is. Used by `route`, by each change of pg_hba, and by `status`. Pure.
 #pragma once
 
 #include <set>
@@ -11,26 +11,29 @@ namespace matriarch::model {
 
 class RouterAccess {
  public:
-  // At the server of `member`. `member_users`: those for replication and rewind, unless they are the superuser.
+  // As seen by the server of `member`. `member_users`: the users for replication and rewind, unless they are the
+  // superuser.
   RouterAccess(Router router, const std::string& member, bool takes_tls, std::set<std::string> member_users = {});
 
-  // Without those that an operator has accepted.
+  // The lines that trust the router's address, except those that an operator has accepted.
   std::vector<TrustingLine> trusting_lines(const std::vector<HbaRule>& rules) const;
-  // What follows from such a line, for a message.
+  // The consequence of such a line, for a message.
   std::string_view danger() const;
 
-  // Whom it lets in that pg_hba keeps out (hba_bypass.hpp), without those that an operator has accepted.
+  // The clients that the router admits and pg_hba rejects (hba_bypass.hpp), except those that an operator has accepted.
   std::vector<std::string> bypasses(const std::vector<HbaRule>& rules, bool has_plain_clients = false) const;
-  // Lines that keep out addresses which it cannot know. It applies them to all, but for its own host and `clients`.
+  // Lines that reject addresses which the router cannot resolve. The router applies them to all addresses, except for
+  // its own host and `clients`.
   HbaLines widened_lines(const std::vector<HbaRule>& rules) const;
 
-  // Of PgBouncer's own role, the worst; HAProxy has none.
+  // The worst verdict for PgBouncer's own role. HAProxy has no role.
   HbaVerdict own_login(const std::vector<HbaRule>& rules) const;
   std::string line_for_own_login() const;
 
-  // Those that its clients can enter no more, if a line had named them, clients from elsewhere still can, or none is
-  // left. To narrow a line for all databases loses none. "*": those that no line names. `own_users`, such as the one
-  // for replication, come by no router.
+  // The databases to which the router's clients can no longer connect. A database counts only if a line had named it,
+  // if clients from elsewhere can still connect to it, or if no database is left. So narrowing a line for all databases
+  // loses none. "*" means the databases that no line names. `own_users`, such as the replication user, do not connect
+  // through a router.
   std::set<std::string> databases_lost(const std::vector<HbaRule>& before, const std::vector<HbaRule>& after,
                                        const std::set<std::string>& own_users) const;
 

@@ -55,15 +55,15 @@ std::string Router::route_words() const {
 
 NextStep Router::route_again() const {
   const NextStep step =
-      beside.empty()
-          ? NextStep::incomplete("matriarch -d https://MEMBER:8008 route " + route_words(),
-                                 "log in as /usr/share/doc/matriarch/connecting.md says for an application's host")
-          : NextStep::command("{matriarch} route " + route_words());
+      beside.empty() ? NextStep::incomplete(
+                           "matriarch -d https://MEMBER:8008 route " + route_words(),
+                           "authenticate as described for application hosts in /usr/share/doc/matriarch/connecting.md")
+                     : NextStep::command("{matriarch} route " + route_words());
   return step.on(host_name());
 }
 
 std::string Router::title() const {
-  if (kind == RouterKind::kDirect) return "the follower on " + host_name();
+  if (kind == RouterKind::kDirect) return "the router agent on " + host_name();
   return fmt::format("{} at {}:{}", is_pooler() ? "PgBouncer" : "HAProxy", address.host, address.port);
 }
 

@@ -41,7 +41,7 @@ std::size_t secret_behind(std::string_view previous, std::string_view name, std:
   return is_option || is_login || is_header ? gap : std::string_view::npos;
 }
 
-// Of the value that `rest` begins with. One that was masked before keeps what follows it.
+// The length of the value that `rest` begins with. A value that is already masked keeps the text that follows it.
 std::size_t secret_length(std::string_view rest, bool is_in_quotes) {
   if (rest.starts_with(kSecretMask) && rest.substr(kSecretMask.size(), 1).find_first_of(" \"\\") == 0)
     return kSecretMask.size();
@@ -71,7 +71,7 @@ std::string without_named_secrets(std::string_view rest) {
   return shown;
 }
 
-// Up to the last @, since people do not encode those in their passwords.
+// Masks up to the last @, because people do not encode that character in their passwords.
 std::string without_url_logins(std::string_view rest) {
   std::string shown;
   for (auto scheme = rest.find("://"); scheme != std::string_view::npos; scheme = rest.find("://")) {

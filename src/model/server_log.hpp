@@ -39,19 +39,20 @@ inline constexpr std::array<UsualParameter, 4> kDeadClientParameters{{
     {"client_connection_check_interval", "15s", 14},  // each check logs a session's wait for a lock again
 }};
 
-// The body of POST /matriarch/logs. The first question names a time or nothing, each later one the last answer's place.
+// The body of POST /matriarch/logs. The first request names a time or nothing, and each later one the position from the
+// last answer.
 struct LogQuestion {
   std::string since = {};  // ISO 8601
   std::uint64_t file = 0, offset = 0;
 };
 BOOST_DESCRIBE_STRUCT(LogQuestion, (), (since, file, offset))
 
-// The answer's body is the lines, which need not be UTF-8. This is in its header kLogHeader.
+// The body of the answer is the lines, which need not be UTF-8. This struct is sent in the header kLogHeader.
 struct LogAnswer {
   std::uint64_t file = 0, offset = 0;
   bool has_more = false;
   bool has_gap = false;  // lines before these were rotated away before they were read
-  std::string now = {};  // by the member's clock, as the lines have their times
+  std::string now = {};  // by the member's clock, in the format of the lines' timestamps
 };
 BOOST_DESCRIBE_STRUCT(LogAnswer, (), (file, offset, has_more, has_gap, now))
 

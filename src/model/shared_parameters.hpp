@@ -1,5 +1,5 @@
-// The settings of PostgreSQL that all nodes of a cluster have alike: a standby with less than its primary had would not
-// start.
+// The settings of PostgreSQL that are the same on all nodes of a cluster: a standby with a lower value than its primary
+// had would not start.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ struct SharedParameter {
   std::string_view fallback;
   std::int64_t least = 0;
   std::string_view unit = {};
-  bool on_command_line = true;  // where ALTER SYSTEM cannot reach it
+  bool on_command_line = true;  // there, ALTER SYSTEM cannot override it
 };
 
 // In the order of the command line.

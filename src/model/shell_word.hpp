@@ -6,7 +6,7 @@
 
 namespace matriarch::model {
 
-// As it is if a shell takes it for one plain word; else in single quotes.
+// Unchanged if a shell reads it as one plain word; otherwise in single quotes.
 std::string shell_word(std::string_view text);
 // Always in single quotes.
 std::string quoted_shell_word(std::string_view text);

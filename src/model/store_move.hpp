@@ -9,8 +9,8 @@ namespace matriarch::model {
 
 inline constexpr const char* kStoreMove = "store move";  // the operation's kind
 
-// Whether the cluster is in the next store. Keys that it has left there long ago have its identifier too: where the
-// former store cannot tell, it takes a leader, or the record of the move.
+// Whether the cluster has arrived in the next store. Keys that it left there long ago have its identifier too. So
+// unless the former store is known to be closed, the next store must have a leader, or the record of the move.
 inline bool has_arrived(const Cluster& next, bool former_is_closed) {
   return next.system_id() && !next.is_closed() &&
          (former_is_closed || next.leader || text_at(next.operation.document, "kind") == kStoreMove);

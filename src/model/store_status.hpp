@@ -1,4 +1,4 @@
-// What a member of the embedded store says of the store: the document of `matriarch store status --json`.
+// What a member of the embedded store reports about the store: the document of `matriarch store status --json`.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ struct StoreMemberStatus {
   std::string id, name, address, role;
   bool leader = false, witness = false;
   std::optional<std::string> site = {};
-  std::optional<bool> alive = {};  // nothing: the member that answered has not looked
+  std::optional<bool> alive = {};  // nothing: the member that answered has not checked
   std::optional<std::string> disk_trouble = {};
   // Only the leader knows these.
   std::optional<bool> caught_up = {};
@@ -31,7 +31,7 @@ struct StoreNode {
 };
 BOOST_DESCRIBE_STRUCT(StoreNode, (), (id, name, state))
 
-// A node that still looks for its cluster tells only this much.
+// A node that is still looking for its cluster reports only these fields.
 struct StoreStanding {
   std::string cluster_id = {};
   std::optional<StoreNode> node = {};  // the one that answered
@@ -60,14 +60,14 @@ BOOST_DESCRIBE_STRUCT(RivalStore, (), (name, address))
 
 struct StoreStatus : StoreStanding {
   std::uint64_t term = 0;
-  bool changing = false;  // its members
+  bool changing = false;  // the membership is changing
   std::int64_t election_timeout_ms = 0, heartbeat_ms = 0;
   std::uint64_t commit_index = 0, applied_index = 0;
   std::int64_t revision = 0;
   std::uint64_t keys = 0, bytes = 0, leases = 0, feature_level = 0;
   std::optional<FsyncTimes> fsync_ms = {};
   std::optional<LeaderSeen> leader_seen = {};  // by another member, while the one that answered has no leader
-  std::vector<RivalStore> other_cluster = {};  // those that call from another store of the same name
+  std::vector<RivalStore> other_cluster = {};  // nodes that connect from another store of the same name
 };
 BOOST_DESCRIBE_STRUCT(StoreStatus, (StoreStanding),
                       (term, changing, election_timeout_ms, heartbeat_ms, commit_index, applied_index, revision, keys,

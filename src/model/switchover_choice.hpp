@@ -1,5 +1,5 @@
-// Which standby a switchover takes when the operator names none. The primary decides by this, and the command predicts
-// by it whose cache to warm.
+// Which standby a switchover chooses when the operator names none. The primary decides with these functions, and the
+// command uses them to predict whose cache to warm.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ inline bool may_succeed(const Member& member, bool is_synchronous) {
          !(is_synchronous && member.tags.nosync());
 }
 
-// The greater is preferred. A synchronous standby needs no time to become one.
+// The greater value is preferred. A standby that is already synchronous need not be made synchronous first.
 inline auto preference_in_switchover(const Member& member, const Cluster& cluster, const std::string& site_of_primary,
                                      bool replays_slowly) {
   return std::tuple(member.tags.failover_priority(), member.site() == site_of_primary, !replays_slowly,

@@ -1,4 +1,4 @@
-// What a member knows against itself. Programs go by the kind, which is set where the trouble is found; the sentence is
+// The faults that a member knows it has. Programs use the kind, which is set where the fault is found; the sentence is
 // for people.
 #pragma once
 
@@ -8,13 +8,14 @@
 
 namespace matriarch::model {
 
-// Their names are on the wire. The first is that of a member which sends no kind, or one that this version lacks.
+// The names of these kinds are sent between members. kUnknown stands for a fault without a kind, or with a kind that
+// this version lacks.
 enum class TroubleKind {
   kUnknown,
   // Why the server does not run, or receives no WAL.
   kEnded,
   kManualWork,
-  kNotLetIn,    // the agent
+  kNotLetIn,    // the agent cannot log in
   kNoDatabase,  // the one that the agent connects to
   kNoFreeConnection,
   kStopWaits,
@@ -32,7 +33,7 @@ enum class TroubleKind {
   kNoInodes,
   kDiskFails,
   kDiskHangs,
-  kDiskStalled,  // it has hung, or its files were of no use, for matriarch.health.storage_stall_after
+  kDiskStalled,  // it has hung, or its files were unusable, for matriarch.health.storage_stall_after
   kFilesUnusable,
   kTablespaceFull,
   kTablespaceMissing,
@@ -54,7 +55,7 @@ BOOST_DESCRIBE_ENUM(TroubleKind, kUnknown, kEnded, kManualWork, kNotLetIn, kNoFr
                     kSettingRefused, kHealthCommand, kReplayStands, kDatabaseClosed, kCannotFork, kReadOnly,
                     kNoDatabase, kConfigDiskFull)
 
-// Each has one watcher, which replaces what it has found before. So no trouble hides another.
+// Each topic has one watcher, which replaces only its own earlier findings. So no fault hides another.
 enum class Topic { kServer, kDisks, kNextStart, kHealthCommand, kReplay, kDatabases, kProcesses, kDefaults };
 Topic topic_of(TroubleKind kind);
 
@@ -68,10 +69,10 @@ using Troubles = std::vector<Trouble>;
 
 bool has_trouble(const Troubles& troubles, TroubleKind kind);
 Troubles troubles_of(const Troubles& troubles, Topic topic);
-// REQUIRES: `found` is of that topic. One that says nothing is left out.
+// REQUIRES: `found` belongs to that topic. A fault without a text is left out.
 void replace_troubles(Troubles& troubles, Topic topic, Troubles found);
 
-// The sentences, in one line. Empty: there is no trouble.
+// The sentences, on one line. Empty: there is no fault.
 std::string to_text(const Troubles& troubles);
 std::string to_text(const Troubles& troubles, Topic topic);
 

@@ -14,7 +14,7 @@ struct Range {
   std::uint32_t first, last;
 };
 constexpr Range kControls{0x80, 0x9F};
-// Line ends of their own, and what turns the direction of writing.
+// Unicode's line separators, and the characters that change the direction of writing.
 constexpr std::array kMovers{Range{0x2028, 0x202E}, Range{0x2066, 0x2069}};
 
 bool is_in(std::uint32_t point, const Range& range) {
@@ -25,7 +25,7 @@ std::string visible(std::string_view text, bool keeps_lines) {
   std::string result;
   result.reserve(text.size());
   for (Character next; !text.empty(); text.remove_prefix(next.size)) {
-    // Most text needs no closer look, and is passed on in whole runs.
+    // Most text needs no escaping, and is copied in whole runs.
     const auto* odd = std::ranges::find_if(text, [](char letter) { return letter < ' ' || letter > '~'; });
     result.append(text.begin(), odd);
     text = {odd, text.end()};

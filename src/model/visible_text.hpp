@@ -1,5 +1,5 @@
-// Text of others (names, reasons, answers, requests) as a part of ours: it is read as UTF-8, and on a terminal and in a
-// log it stays text.
+// Escapes untrusted text (names, reasons, answers, requests) for use within ours. It is read as UTF-8, and cannot act
+// as control sequences on a terminal or in a log.
 #pragma once
 
 #include <string>

@@ -20,7 +20,7 @@ namespace {
 namespace json = boost::json;
 
 settings::TimingLimits limits_in(Client& client, const model::Cluster& cluster) {
-  // Which store stands behind a member is not known here: that member judges the times.
+  // The kind of store behind a member is not known here, so that member validates the timeouts.
   const auto kind = client.asks_member() ? model::StoreKind::kEmbedded : client.settings().store_kind();
   return settings::limits_of(kind,
                              client.asks_member() ? model::Neighbours::kMatriarch : model::neighbours_in(cluster));
@@ -38,8 +38,7 @@ void warn_of_doubts(Client& client, const model::Cluster& cluster, const json::o
   }
 }
 
-// Patroni ignores `replaces`. With it only the read before the PUT guards against a concurrent
-// change.
+// Patroni ignores `replaces`. With Patroni, only the read before the PUT guards against a concurrent change.
 void write_through_member(Client& client, const std::string& cluster_name, const json::object& old,
                           const json::object& wanted) {
   if (config_key_of(*client.read(cluster_name)).document != old) throw ConcurrentChange();
@@ -48,13 +47,14 @@ void write_through_member(Client& client, const std::string& cluster_name, const
                                    .endpoint = "config?replaces=" + model::checksum_of(old),
                                    .body = model::write_json(wanted),
                                    .timeout = std::chrono::seconds(40)});
-  if (!answer) throw Failure{fmt::format("{}: `show-config` tells whether the change was made", describe(answer))};
+  if (!answer) throw Failure{fmt::format("{}: run `show-config` to see whether the change was made", describe(answer))};
   if (answer->status == 409) throw ConcurrentChange();
-  const char* hint = answer->status == 401 ? "\nOr name an admin in PATRONI_CTL_USERNAME and PATRONI_CTL_PASSWORD" : "";
+  const char* hint =
+      answer->status == 401 ? "\nOr set PATRONI_CTL_USERNAME and PATRONI_CTL_PASSWORD to an admin's credentials" : "";
   if (answer->status != 200) throw Failure{fmt::format("Config modification aborted: {}{}", describe(answer), hint)};
 }
 
-// The store has no place for an author. One member is told, and the others learn it from that one.
+// The store has no place for an author. One member is told, and the other members learn the author from it.
 void record_as_author(Client& client, const model::Cluster& cluster, const json::object& written) {
   const std::string body = model::write_json(json::object{{"mark", model::mark_of(written)}});
   std::string why;
@@ -68,7 +68,7 @@ void record_as_author(Client& client, const model::Cluster& cluster, const json:
     if (answer && answer->status == 200) return;
     if (!answer || answer->status != 501) why = fmt::format("{}: {}", member->name, describe(answer));
   }
-  if (!why.empty() && client.strict()) client.warn("`config history` will not name you as the author: {}", why);
+  if (!why.empty() && client.strict()) client.warn("could not record you as the author for `config history`: {}", why);
 }
 
 }  // namespace
@@ -84,13 +84,14 @@ std::string reasons_against(Client& client, const model::Cluster& cluster, const
 
 namespace {
 
-// The site that follows would undo it within a second.
+// The DR site would undo a change of a shared key within a second.
 void require_own_keys(const model::Cluster& cluster, const json::object& wanted) {
   if (!model::other_site_in(wanted).exists() || model::site_leads(wanted)) return;
   if (const auto keys = operations::shared_keys_changed(cluster.configuration(), wanted); !keys.empty())
-    throw Failure{fmt::format(
-        "{} comes from the site that has the primary: change it there, or in a node's own file\nNothing was changed",
-        fmt::join(keys, ", "))};
+    throw Failure{
+        fmt::format("{} is copied from the site that has the primary: change it there, or in a node's local "
+                    "configuration file\nNothing was changed",
+                    fmt::join(keys, ", "))};
 }
 
 }  // namespace
@@ -117,8 +118,10 @@ void review_change(Client& client, Requests& requests, const std::string& cluste
   }
   if (told.empty()) return;
   requests.details["needs_restart"] = std::move(names);
-  client.tell("PostgreSQL needs a restart for {}. If `status` then shows it as pending: {} rolling-restart {}",
-              fmt::join(told, ", "), client.invocation(), cluster_name);
+  client.tell(
+      "Changing {} requires a restart of PostgreSQL. If `status` then shows a pending restart, run: {} rolling-restart "
+      "{}",
+      fmt::join(told, ", "), client.invocation(), cluster_name);
 }
 
 void write_configuration(Client& client, const std::string& cluster_name, const model::Cluster& cluster,

@@ -14,20 +14,20 @@ struct ConcurrentChange : Failure {
   ConcurrentChange() : Failure("Config modification aborted due to concurrent changes") {}
 };
 
-// Why `wanted` must not be stored, a line for each reason; empty: it may. As with PATCH /config, mistakes that were
-// there before and values that nodes only adjust are no reason. Under Patroni's names there is never one.
+// Why `wanted` must not be stored, one line for each reason; empty if it may be. As with PATCH /config, existing
+// mistakes and values that nodes merely adjust do not count. Under Patroni's names it is always empty.
 std::string reasons_against(Client& client, const model::Cluster& cluster, const boost::json::object& wanted);
 
 // Throws Failure for a configuration that is too large or too deep.
 void require_storable(const boost::json::object& wanted);
 
-// Comes before the operator is asked to confirm. Throws Failure for what must not be stored, warns of doubtful values,
-// and says what needs a restart.
+// Called before the operator is asked to confirm. Throws Failure for what must not be stored, warns of doubtful values,
+// and reports what needs a restart.
 void review_change(Client& client, Requests& requests, const std::string& cluster_name, const model::Cluster& cluster,
                    const boost::json::object& wanted);
 
 // Writes `wanted` unless the configuration has changed since `cluster` was read, and records the caller as its author.
-// It goes into the store, or with `-d https://MEMBER` through that member. Throws Failure.
+// It writes to the store or, with `-d https://MEMBER`, through that member. Throws Failure.
 void write_configuration(Client& client, const std::string& cluster_name, const model::Cluster& cluster,
                          const boost::json::object& wanted);
 

@@ -65,7 +65,7 @@ model::HbaLogin hba_login(const json::object& needed, const json::object& server
           .is_from_same_host = is_its_own};
 }
 
-// The same trouble at several servers is said once.
+// The same problem on several servers is reported once.
 struct HbaTrouble {
   bool is_unsure = false;
   std::string what, why;
@@ -81,7 +81,7 @@ std::set<std::string> users_of_members(const ClusterHba& hba) {
   return users;
 }
 
-// Those for replication and rewind, unless an agent logs in as the same.
+// The users for replication and rewind, unless an agent connects as the same user.
 std::set<std::string> users_for_copies(const ClusterHba& hba) {
   std::set<std::string> users, others;
   for (const auto& [member, told] : hba.members) {
@@ -94,8 +94,8 @@ std::set<std::string> users_for_copies(const ClusterHba& hba) {
   return users;
 }
 
-// A line that trusts a router's address, or that it cannot follow, is marked as unsure: it locks nobody out, so it must
-// not stop the change.
+// A line that trusts a router's address, or that the router cannot enforce, is marked as unsure: it locks nobody out,
+// so it must not stop the change.
 std::vector<HbaTrouble> troubles_of_router(const model::Router& router, const model::RouterAccess& access,
                                            const std::vector<model::HbaRule>& before,
                                            const std::vector<model::HbaRule>& after,
@@ -105,31 +105,33 @@ std::vector<HbaTrouble> troubles_of_router(const model::Router& router, const mo
   if (is.kind > was.kind) {
     const bool is_unsure = is.kind == model::HbaVerdict::kUnsure;
     troubles.push_back({is_unsure, fmt::format("{} lock out {}", is_unsure ? "may" : "would", router.title()),
-                        fmt::format("{}. It needs '{}'", is.why, access.line_for_own_login())});
+                        fmt::format("{}. The router needs the line '{}'", is.why, access.line_for_own_login())});
   }
   for (const std::string& database : access.databases_lost(before, after, own_users)) {
     troubles.push_back(
         {.what = fmt::format("would lock the clients of {} out of {}", router.title(),
-                             database == "*" ? "each database that no line names" : "the database " + database),
-         .why = fmt::format("they come from {}", access.source())});
+                             database == "*" ? "every database that no line names" : "database " + database),
+         .why = fmt::format("they connect from {}", access.source())});
   }
   const auto widened = access.widened_lines(before);
   for (const std::string& line : access.widened_lines(after)) {
     if (std::ranges::contains(widened, line)) continue;
-    troubles.push_back({.what = fmt::format("would lock out the clients of {} on other hosts", router.title()),
-                        .why = fmt::format("it cannot know the addresses of '{}', and would apply that to all", line)});
+    troubles.push_back(
+        {.what = fmt::format("would lock out the clients of {} on other hosts", router.title()),
+         .why = fmt::format(
+             "the router cannot resolve the addresses in '{}', and would apply that line to all addresses", line)});
   }
   auto bypasses = access.bypasses(after);
   std::erase_if(bypasses, [old = access.bypasses(before)](const auto& one) { return std::ranges::contains(old, one); });
   if (!bypasses.empty())
-    troubles.push_back({true, fmt::format("would not hold at {}, which would still let in", router.title()),
+    troubles.push_back({true, fmt::format("would not be enforced by {}, which would still admit", router.title()),
                         model::first_few(bypasses)});
   const auto known = access.trusting_lines(before);
   for (const model::TrustingLine& line : access.trusting_lines(after)) {
     if (std::ranges::any_of(known, [&](const auto& one) { return one.rule.text == line.rule.text; })) continue;
     troubles.push_back({true,
                         fmt::format("{} trust the address of {}", line.is_certain ? "would" : "may", router.title()),
-                        fmt::format("by '{}', {}", line.rule.text, access.danger())});
+                        fmt::format("with the line '{}', {}", line.rule.text, access.danger())});
   }
   return troubles;
 }
@@ -142,7 +144,7 @@ std::vector<HbaTrouble> troubles_at(const ClusterHba& before, const ClusterHba& 
   std::vector<HbaTrouble> troubles;
   for (const auto& rule : rules) {
     if (!rule.mistake.empty() && std::ranges::count(old_rules, rule.text, &model::HbaRule::text) == 0)
-      troubles.push_back({.what = "would be refused, and keep PostgreSQL from starting",
+      troubles.push_back({.what = "would be invalid, and would prevent PostgreSQL from starting",
                           .why = fmt::format("{}, in '{}'", rule.mistake, rule.text)});
   }
   for (const auto& [client, of_client] : after.members) {
@@ -181,8 +183,8 @@ struct RulesOfRole {
   bool leads = false;
 };
 
-// The configured lines for either role, and the server's own account of its present rules. Only the server reads the
-// files that a line names, so its account replaces such a list.
+// The configured lines for either role, and the server's own report of its current rules. Only the server reads the
+// files that a line names, so its report replaces a list with such a line.
 std::vector<RulesOfRole> rules_to_judge(const ClusterHba& hba, const std::string& member) {
   const json::object& told = hba.members.at(member);
   const bool has_account = told.contains("in_force");
@@ -201,7 +203,7 @@ std::vector<RulesOfRole> rules_to_judge(const ClusterHba& hba, const std::string
   return all;
 }
 
-// The server writes a line in its own way.
+// The server formats a line in its own way, so prefer the configured text of an equivalent line.
 std::string text_among(const std::map<std::string, std::set<std::string>>& known, const model::HbaRule& rule) {
   for (const auto& [text, members] : known) {
     if (std::ranges::any_of(model::parse_hba({text}), [&](const auto& one) { return model::say_the_same(one, rule); }))
@@ -213,7 +215,7 @@ std::string text_among(const std::map<std::string, std::set<std::string>>& known
 }  // namespace
 
 std::string HbaList::place() const {
-  if (owner.empty()) return fmt::format("postgresql.{} of the shared configuration", key);
+  if (owner.empty()) return fmt::format("postgresql.{} in the dynamic configuration", key);
   return fmt::format("{}{} on {}", key == kHbaFile ? "" : "postgresql." + key + " in ", file, owner);
 }
 
@@ -256,7 +258,7 @@ std::vector<LockOut> lock_outs(const ClusterHba& before, const ClusterHba& after
   std::vector<LockOut> found;
   found.reserve(servers.size());
   for (const auto& [trouble, names] : servers)
-    found.push_back({!trouble.is_unsure, fmt::format("pg_hba of {} {}: {}", fmt::join(names, ", "), trouble.what,
+    found.push_back({!trouble.is_unsure, fmt::format("pg_hba on {} {}: {}", fmt::join(names, ", "), trouble.what,
                                                      model::without_secrets(trouble.why))});
   return found;
 }
@@ -278,7 +280,8 @@ RouterObjections objections_to(const model::Router& router, const ClusterHba& hb
       if (leads) found.of_proxy = model::lines_for_proxy(rules, users_for_copies(hba));
       const model::HbaVerdict login = access.own_login(rules);
       if (!leads || login.kind != model::HbaVerdict::kRefused) continue;
-      found.refusal = fmt::format("pg_hba of {} would keep it out: {}", server, model::without_secrets(login.why));
+      found.refusal =
+          fmt::format("pg_hba on {} would reject the router: {}", server, model::without_secrets(login.why));
       found.remedy = access.line_for_own_login();
     }
   }

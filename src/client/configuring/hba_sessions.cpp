@@ -11,7 +11,7 @@
 namespace matriarch::client {
 namespace {
 
-// The server does not say which user of the system is behind a socket.
+// The server does not report which operating system user is behind a Unix socket.
 model::HbaLogin login_of_session(const boost::json::object& session) {
   const std::string user = model::text_at(session, "user"), address = model::text_at(session, "address");
   const bool has_tls = model::flag_at(session, "tls");
@@ -37,7 +37,7 @@ bool is_needed_by_member(const model::HbaLogin& login, const ClusterHba& hba) {
   });
 }
 
-// Admitted also stands for "no worse than before". A session that has needed no password may have none.
+// kAdmitted also means "no worse than before". A client that has not needed a password may not have one.
 model::HbaVerdict change_for(model::HbaLogin login, const std::vector<model::HbaRule>& before,
                              const std::vector<model::HbaRule>& after) {
   const model::HbaVerdict was = model::judge_login(before, login);
@@ -48,7 +48,7 @@ model::HbaVerdict change_for(model::HbaLogin login, const std::vector<model::Hba
   if (model::judge_login(before, login).kind != model::HbaVerdict::kAdmitted ||
       model::judge_login(after, login).kind == model::HbaVerdict::kAdmitted)
     return {};
-  return {model::HbaVerdict::kUnsure, "it has needed no password so far"};
+  return {model::HbaVerdict::kUnsure, "the client has not needed a password so far"};
 }
 
 std::string session_in_words(const model::HbaLogin& login) {
@@ -61,7 +61,7 @@ PresentLogins ask_for_present_logins(Client& client, const model::Cluster& clust
   Words names;
   std::vector<Call> calls;
   for (const auto& [name, member] : cluster.members) {
-    if (!hba.members.contains(name.text)) continue;  // its silence has been named
+    if (!hba.members.contains(name.text)) continue;  // already reported as unreachable
     names.push_back(name.text);
     calls.push_back({.api_url = member.api_url,
                      .method = "POST",
@@ -75,8 +75,9 @@ PresentLogins ask_for_present_logins(Client& client, const model::Cluster& clust
     if (const auto told = object_if_ok(answers[i]))
       present[names[i]] = model::field_at<std::vector<boost::json::object>>(*told, "sessions");
     else
-      client.warn("not known of {}: who is connected there ({})", names[i],
-                  answers[i] && answers[i]->status == 400 ? "it runs an earlier Matriarch" : describe(answers[i]));
+      client.warn(
+          "could not check which clients are connected to {} ({})", names[i],
+          answers[i] && answers[i]->status == 400 ? "it runs an earlier version of Matriarch" : describe(answers[i]));
   }
   return present;
 }
@@ -85,7 +86,7 @@ PresentLogins ask_for_present_logins(Client& client, const model::Cluster& clust
 
 std::vector<LockOut> sessions_locked_out(const ClusterHba& before, const ClusterHba& after,
                                          const PresentLogins& present) {
-  std::map<std::pair<bool, std::string>, std::set<std::string>> servers;  // by: is only possible, and what is said
+  std::map<std::pair<bool, std::string>, std::set<std::string>> servers;  // by: is unsure, and the message
   for (const auto& [server, told] : after.members) {
     for (const bool leads : {true, false}) {
       const auto old_rules = rules_in_force(before, server, leads), rules = rules_in_force(after, server, leads);
@@ -97,9 +98,8 @@ std::vector<LockOut> sessions_locked_out(const ClusterHba& before, const Cluster
           const model::HbaVerdict verdict = change_for(login, old_rules, rules);
           if (verdict.kind == model::HbaVerdict::kAdmitted || is_needed_by_member(login, after)) continue;
           const bool is_unsure = verdict.kind == model::HbaVerdict::kUnsure;
-          servers[{is_unsure,
-                   fmt::format("{} lock out a client that is connected now ({}): {}", is_unsure ? "may" : "would",
-                               session_in_words(login), model::without_secrets(verdict.why))}]
+          servers[{is_unsure, fmt::format("{} lock out a connected client ({}): {}", is_unsure ? "may" : "would",
+                                          session_in_words(login), model::without_secrets(verdict.why))}]
               .insert(server);
         }
       }
@@ -108,7 +108,7 @@ std::vector<LockOut> sessions_locked_out(const ClusterHba& before, const Cluster
   std::vector<LockOut> found;
   found.reserve(servers.size());
   for (const auto& [trouble, names] : servers)
-    found.push_back({!trouble.first, fmt::format("pg_hba of {} {}", fmt::join(names, ", "), trouble.second)});
+    found.push_back({!trouble.first, fmt::format("pg_hba on {} {}", fmt::join(names, ", "), trouble.second)});
   return found;
 }
 

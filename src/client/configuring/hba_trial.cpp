@@ -16,7 +16,7 @@ namespace {
 
 namespace json = boost::json;
 
-// Why this member's server refuses lines of its file. Null if the server does not run, or its agent is an earlier
+// Why this member's server rejects lines of its file. Null if the server is not running, or its agent is an earlier
 // version.
 const json::array* refused_by(const ClusterHba& hba, const std::string& member) {
   const auto told = hba.members.find(member);
@@ -63,7 +63,7 @@ std::string HbaTrial::refusals(const std::string& cluster_name) const {
   }
   for (const auto& [name, member] : cluster_.members) {
     if (!added_.empty() && !judges.contains(name.text))
-      client_.warn("PostgreSQL on {} could not be asked whether it takes the new lines", name.text);
+      client_.warn("could not check whether PostgreSQL on {} accepts the new pg_hba lines", name.text);
   }
   if (judges.empty()) return {};
   const auto shared = client_.read(cluster_name)->configuration();
@@ -74,7 +74,7 @@ std::string HbaTrial::refusals(const std::string& cluster_name) const {
       const json::array *was = refused_by(before_, member), *is = refused_by(now, member);
       if (is == nullptr || is->size() <= was->size()) continue;
       const auto news = std::ranges::find_if(*is, [&](const auto& why) { return !std::ranges::contains(*was, why); });
-      return fmt::format("PostgreSQL on {} refuses the new pg_hba.conf: {}", member,
+      return fmt::format("PostgreSQL on {} rejects the new pg_hba.conf: {}", member,
                          model::comparison_text(news != is->end() ? *news : is->back()));
     }
     std::erase_if(judges, [&](const std::string& member) {
@@ -82,7 +82,8 @@ std::string HbaTrial::refusals(const std::string& cluster_name) const {
     });
   }
   if (!judges.empty())
-    client_.warn("not in the pg_hba.conf of {} yet, so not judged there: see `status` later", fmt::join(judges, ", "));
+    client_.warn("the new lines have not reached pg_hba.conf on {} yet, and were not checked there: run `status` later",
+                 fmt::join(judges, ", "));
   return {};
 }
 
@@ -92,11 +93,14 @@ void take_configuration_back(Client& client, const std::string& cluster_name, co
   if (!before.config || !now->config || now->config->document == before.config->document) return;
   if (now->config->document != written && now->config->document != model::with_masks(written))
     throw Failure{
-        "PostgreSQL refuses the new pg_hba.conf, and somebody has changed the configuration since: take the line out "
-        "yourself, before any restart"};
+        "PostgreSQL rejects the new pg_hba.conf, and the change cannot be rolled back because the configuration has "
+        "changed again: remove the line manually before any restart"};
   const std::string why = failure_of([&] { write_configuration(client, cluster_name, *now, before.config->document); });
   if (!why.empty())
-    throw Failure{"PostgreSQL refuses the new pg_hba.conf: take the line out yourself, before any restart\n" + why};
+    throw Failure{
+        "PostgreSQL rejects the new pg_hba.conf, and the rollback failed: remove the line manually before any "
+        "restart\n" +
+        why};
 }
 
 void write_tried_configuration(Client& client, const std::string& cluster_name, const model::Cluster& cluster,
@@ -109,7 +113,7 @@ void write_tried_configuration(Client& client, const std::string& cluster_name, 
   const std::string refusals = trial.refusals(cluster_name);
   if (refusals.empty()) return;
   take_configuration_back(client, cluster_name, cluster, wanted);
-  throw Failure{refusals + "\nThe whole change was taken back"};
+  throw Failure{refusals + "\nThe whole change was rolled back"};
 }
 
 }  // namespace matriarch::client

@@ -1,5 +1,5 @@
-// PostgreSQL's own verdict on new lines of pg_hba. It judges only the file that is in place, and keeps its old rules if
-// it refuses that: so the change is made, judged, and taken back before a server has to start with it.
+// Has PostgreSQL itself check new pg_hba lines. PostgreSQL checks only the file that is in place, and keeps its old
+// rules if that file is invalid. So the change is made, checked, and rolled back before a server has to start with it.
 #pragma once
 
 #include "client/client.hpp"
@@ -9,11 +9,11 @@ namespace matriarch::client {
 
 class HbaTrial {
  public:
-  // To be made before the change: it notes what each server refuses already.
+  // Construct it before the change: it records the lines that each server already rejects.
   HbaTrial(Client& client, const model::Cluster& cluster, model::HbaLines added);
 
-  // To be called after the change. Waits up to 5 s until the members have a new line in their files. Returns what a
-  // server refuses now and did not before, or "".
+  // Call it after the change. Waits up to 5 s until the members have a new line in their files. Returns what a server
+  // rejects now and did not before, or "".
   std::string refusals(const std::string& cluster_name) const;
 
  private:
@@ -25,10 +25,10 @@ class HbaTrial {
   ClusterHba before_;
 };
 
-// write_configuration, with that trial where it adds lines of pg_hba. Throws Failure.
+// write_configuration, with that trial if it adds pg_hba lines. Throws Failure.
 void write_tried_configuration(Client& client, const std::string& cluster_name, const model::Cluster& cluster,
                                const boost::json::object& wanted);
-// Puts the configuration of `before` in place of `written`, unless somebody has changed that since. Throws Failure.
+// Restores the configuration of `before`, unless the configuration has changed since `written`. Throws Failure.
 void take_configuration_back(Client& client, const std::string& cluster_name, const model::Cluster& before,
                              const boost::json::object& written);
 

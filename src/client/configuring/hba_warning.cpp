@@ -39,9 +39,9 @@ ClusterHba ask_about_hba(Client& client, const model::Cluster& cluster, std::map
       hba.members[name.text] = *told;
     else
       silent[name.text] =
-          answer && answer->status == 501 ? "it runs Patroni or an earlier Matriarch" : describe(answer);
+          answer && answer->status == 501 ? "it runs Patroni or an earlier version of Matriarch" : describe(answer);
   }
-  for (const auto& name : checks::members_away(cluster)) silent[name] = "it is away";
+  for (const auto& name : checks::members_away(cluster)) silent[name] = "it is down";
   return hba;
 }
 
@@ -50,8 +50,8 @@ ClusterHba gather_hba(Client& client, const model::Cluster& cluster, std::map<st
   ClusterHba hba = ask_about_hba(client, cluster, silent, sought);
   for (const auto& [name, why] : silent)
     client.warn(
-        "not known of {}: whether it has a pg_hba of its own, and whether its agent, replication and "
-        "rewind get in ({})",
+        "could not check whether {} has its own pg_hba, or whether its agent, replication and rewind users can connect "
+        "({})",
         name, why);
   return hba;
 }
@@ -71,7 +71,8 @@ boost::json::array warn_of_lock_out(Client& client, const model::Cluster& cluste
   const ClusterHba before = gather_hba(client, cluster, silent), after{.shared = wanted, .members = before.members};
   for (const auto& list : hba_lists(after)) {
     if (!list.owner.empty())
-      client.warn("{} overrides the shared lines; `{} hba` changes it too", list.place(), client.invocation());
+      client.warn("{} overrides the lines in the dynamic configuration; `{} hba` changes both", list.place(),
+                  client.invocation());
   }
   return tell_lock_outs(client, all_lock_outs(client, cluster, before, after));
 }

@@ -1,4 +1,4 @@
-// Asks the members about their pg_hba, and says on stderr whom a change would lock out, before it is made.
+// Asks the members about their pg_hba, and warns on stderr whom a change would lock out, before it is made.
 #pragma once
 
 #include <map>
@@ -9,11 +9,11 @@
 
 namespace matriarch::client {
 
-// Asks each member for its lines (POST /matriarch/logins, which changes nothing), and where the `sought` ones stand
-// among them. Adds to `silent` why a member has told nothing, also for members that are away.
+// Asks each member for its lines (POST /matriarch/logins, which changes nothing), and for the positions of the `sought`
+// lines among them. Adds to `silent` why a member gave no answer, also for members that are down.
 ClusterHba ask_about_hba(Client& client, const model::Cluster& cluster, std::map<std::string, std::string>& silent,
                          const model::HbaLines& sought);
-// The same, with a warning for each silent member.
+// The same, with a warning for each member that gave no answer.
 ClusterHba gather_hba(Client& client, const model::Cluster& cluster, std::map<std::string, std::string>& silent,
                       const model::HbaLines& sought = {});
 

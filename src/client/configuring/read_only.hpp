@@ -1,4 +1,4 @@
-// The members that are only for reading (docs/read-replicas.md).
+// The read-only members (docs/read-replicas.md).
 #pragma once
 
 #include <map>
@@ -9,13 +9,13 @@
 
 namespace matriarch::client {
 
-// Each with the longest report that it allows.
+// Each member with the longest report query that it allows.
 std::map<model::MemberName, model::Milliseconds> read_only_members(const model::Cluster& cluster);
 
-// It has said itself that it has that role.
+// Whether the member itself has published that it is read-only.
 bool has_taken_read_only(const model::Member& member);
 
-// Gives `name` that role or, without `longest_report`, takes it away. Throws Failure.
+// Makes `name` read-only or, without `longest_report`, an ordinary member again. Throws Failure.
 void write_read_only(Client& client, const std::string& cluster_name, const model::Cluster& cluster,
                      const model::MemberName& name, std::optional<model::Milliseconds> longest_report);
 

@@ -1,4 +1,4 @@
-// A client, as a driver needs it.
+// Adapts a Client to the services that an operation's coordinator needs.
 #pragma once
 
 #include <boost/asio/steady_timer.hpp>
@@ -48,7 +48,8 @@ class CommandServices final : public operations::DriverServices, private ports::
   static boost::asio::awaitable<void> keep(boost::asio::awaitable<T> work, T& result) {
     result = co_await std::move(work);
   }
-  // The client's calls block and run its event loop, so no coroutine may make them. run() does, between two handlers.
+  // The client's calls block and run its event loop, so no coroutine may make them. run() makes them, between two
+  // handlers.
   boost::asio::awaitable<void> between_handlers(std::function<void()> work);
 
   model::Instant now() const override;

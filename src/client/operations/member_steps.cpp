@@ -11,7 +11,7 @@ namespace matriarch::client {
 MemberSteps MemberSteps::running(Client& client, const std::string& cluster) {
   const auto view = client.read(cluster);
   const model::Member* primary = operations::serving_primary(*view);
-  if (primary == nullptr) throw Failure{"this needs a running primary: see `status`"};
+  if (primary == nullptr) throw Failure{"this command needs a running primary: see `status`"};
   MemberSteps members{client, cluster, primary->name.text};
   for (const auto& [name, member] : view->members) {
     if (member.is_running() && !view->sync.has_deposed(name) && member.runs_matriarch())
@@ -22,7 +22,7 @@ MemberSteps MemberSteps::running(Client& client, const std::string& cluster) {
 
 boost::json::object MemberSteps::run_on(const std::string& name, const std::string& step,
                                         const boost::json::object& arguments) const {
-  if (!api_urls.contains(name)) throw Failure{name + " runs Patroni, and this needs Matriarch there"};
+  if (!api_urls.contains(name)) throw Failure{name + " runs Patroni, but this command needs Matriarch on that member"};
   auto result = run_where_known(name, step, arguments);
   if (!result) throw Failure{fmt::format("{}: {}", name, operations::kLacksStep)};
   return std::move(*result);
@@ -42,7 +42,7 @@ std::optional<boost::json::object> MemberSteps::run_where_known(const std::strin
        wait.again() && assignment->report.outcome == Outcome::kUnderWay;) {
     const model::Instant now = services->clock().now();
     assignment->is_dropped = now > assignment->unheard_since.value_or(now) + std::chrono::seconds(20);
-    if (assignment->is_dropped) throw Failure{fmt::format("{} does not answer: {}", name, assignment->report.text)};
+    if (assignment->is_dropped) throw Failure{fmt::format("{} is unreachable: {}", name, assignment->report.text)};
     if (on_progress && !assignment->report.text.empty()) on_progress(assignment->report.text);
   }
   if (assignment->report.text == operations::kLacksStep) return std::nullopt;

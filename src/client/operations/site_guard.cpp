@@ -13,7 +13,7 @@ using operations::SeenServer;
 
 constexpr std::chrono::seconds kForWalOnItsWay{5};
 
-// Those that answer, and are of this system.
+// The servers that answer and have this system identifier.
 std::vector<SeenServer> servers_of_system(const operations::SeenServers& seen, const std::string& system_id) {
   std::vector<SeenServer> servers = seen.others;
   std::erase_if(servers, [&](const SeenServer& one) { return !one.failure.empty() || one.system_id != system_id; });
@@ -36,7 +36,7 @@ std::vector<CallResult> views_of(Client& client, const model::OtherSite& other) 
   return client.call_all(std::move(calls));
 }
 
-// Its primary may be down for a moment, in a failover or a move.
+// The other site's primary may be down for a moment, during a failover or a move.
 bool other_site_says_it_leads(Client& client, const model::OtherSite& other) {
   return std::ranges::any_of(views_of(client, other), [&](const CallResult& answer) {
     try {
@@ -66,7 +66,7 @@ SiteGuard::SiteGuard(Client& client, std::string cluster, operations::Addresses 
 MemberSteps SiteGuard::on_leader() const {
   const auto view = client_.read(cluster_);
   const model::Member* leader = view->leader_member();
-  if (leader == nullptr) throw Failure{"the cluster has lost its leader: see `status`"};
+  if (leader == nullptr) throw Failure{"the cluster no longer has a leader: see `status`"};
   MemberSteps steps{client_, cluster_, leader->name.text};
   if (leader->runs_matriarch()) steps.api_urls[steps.primary] = leader->api_url;
   return steps;
@@ -79,7 +79,7 @@ std::optional<operations::SeenServers> SiteGuard::look() {
                                           operations::encode(other_));
   if (told) return operations::decode<operations::SeenServers>(*told);
   if (client_.strict())
-    client_.tell("Warning: {} runs an earlier program, and cannot look at the other site", steps.primary);
+    client_.tell("Warning: {} runs an earlier version, and cannot check the other site", steps.primary);
   return std::nullopt;
 }
 
@@ -101,22 +101,23 @@ SiteGuard::Other SiteGuard::check_demotion(bool shares_archive) {
   std::string silences;
   for (const SeenServer& one : seen->others) {
     if (one.failure.empty() && one.system_id != system_id)
-      throw Failure{one.address +
-                    " is a server of another database system, and no site of this cluster. Nothing was changed"};
+      throw Failure{
+          one.address +
+          " has a different database system identifier, so it is not a site of this cluster. Nothing was changed"};
     silences += fmt::format("\n  {}: {}", one.address, one.failure);
   }
   const auto servers = servers_of_system(*seen, system_id);
   if (is_promoted(servers)) return Other::kPromoted;
   if (shares_archive) return Other::kNotAsked;
   if (servers.empty())
-    throw Failure{"the other site does not answer:" + silences +
-                  "\nNothing was changed. If it has only the archive in common with this one, add --restore-command"};
+    throw Failure{"the other site is unreachable:" + silences +
+                  "\nNothing was changed. If the two sites share only the WAL archive, add --restore-command"};
   if (std::ranges::any_of(servers, &SeenServer::reads_only_archive)) return Other::kNotAsked;
-  if (!seen->own.failure.empty()) throw Failure{"the leader's server does not answer: " + seen->own.failure};
+  if (!seen->own.failure.empty()) throw Failure{"PostgreSQL on the leader does not respond: " + seen->own.failure};
   if (const std::uint64_t missing = await_arrival(seen->own.lsn); missing > 0)
-    throw Failure{
-        fmt::format("the other site lacks {} of WAL, and does not catch up: see `status` there. Nothing was changed",
-                    checks::bytes_text(missing))};
+    throw Failure{fmt::format(
+        "the other site is missing {} of WAL, and is not catching up: run `status` there. Nothing was changed",
+        checks::bytes_text(missing))};
   return Other::kFollows;
 }
 
@@ -129,16 +130,16 @@ void SiteGuard::tell_own_commits() {
         steps.run_on(steps.primary, std::string(operations::step::kFindOwnCommits.name), operations::encode(order));
     text = operations::own_commits_in_words({{steps.primary, operations::decode<operations::OwnCommits>(told)}});
   });
-  client_.inform("The other site has been promoted, and what it lacks will be discarded here. {}",
-                 failure.empty() ? text : "It is not known how much that is: " + failure);
+  client_.inform("The other site has been promoted, so the commits that only this site has will be discarded. {}",
+                 failure.empty() ? text : "Could not determine how many there are: " + failure);
 }
 
 void SiteGuard::require_last_checkpoint() {
   const auto seen = look();
   if (seen && seen->own.failure.empty() && await_arrival(seen->own.lsn) == 0) return;
   throw Failure{
-      "this site is read-only now, but the other one is not seen to have its last WAL. Do not promote that one: "
-      "`promote-cluster` here takes the demotion back"};
+      "this site is now read-only, but could not confirm that the other site has received its last WAL. Do not promote "
+      "the other site; to undo the demotion, run `promote-cluster` here"};
 }
 
 std::string SiteGuard::loss_of_promotion() {
@@ -146,21 +147,22 @@ std::string SiteGuard::loss_of_promotion() {
   const model::OtherSite other = model::other_site_in(view->configuration());
   const checks::OperationNote note = checks::read_operation(view->operation.document);
   if (note.is_under_way() && note.kind == operations::kSiteMove)
-    return "the other site may have taken over by the move, and then both would take writes";
+    return "a `site move` is in progress and may have promoted the other site, in which case both sites would accept "
+           "writes";
   if (other.closed == model::Closed::kSuperseded)
     return "the other site has been promoted, and its commits would be lost";
   if (other_site_says_it_leads(client_, other))
-    return "the other site answers, and has the primary or may get it back. While it has one, `site move` brings that "
-           "here with every commit";
+    return "the other site is reachable, and has the primary or may get it back. While it has a primary, `site move` "
+           "moves the primary here without losing commits";
   std::string loss;
   for (auto wait = client_.waiting(kForWalOnItsWay, model::Milliseconds(100)); wait.again();) {
     const auto seen = look();
     if (!seen) return {};
     const auto servers = servers_of_system(*seen, view->initialize.value_or(""));
-    if (is_promoted(servers)) return "the other site takes writes: run `demote-cluster` there first";
+    if (is_promoted(servers)) return "the other site accepts writes: run `demote-cluster` there first";
     const std::uint64_t missing = model::bytes_behind(seen->own.lsn, furthest_of(servers));
     if (missing == 0) return {};
-    loss = fmt::format("the other site has {} of WAL that this one lacks", checks::bytes_text(missing));
+    loss = fmt::format("the other site has {} of WAL that this site has not received", checks::bytes_text(missing));
   }
   return loss;
 }

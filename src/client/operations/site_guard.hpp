@@ -1,4 +1,4 @@
-// What demote-cluster and promote-cluster find out about the other site, so that they lose no commit unasked.
+// What demote-cluster and promote-cluster check at the other site, so that they lose no commit without consent.
 // Everything throws Failure.
 #pragma once
 
@@ -8,7 +8,7 @@
 
 namespace matriarch::client {
 
-// Whether a member there says so.
+// Whether a member of the other site reports that it has forgotten this site.
 bool is_forgotten_by(Client& client, const model::OtherSite& other);
 
 class SiteGuard {
@@ -16,24 +16,25 @@ class SiteGuard {
   SiteGuard(Client& client, std::string cluster, operations::Addresses other);
 
   enum class Other {
-    kNotAsked,  // it follows by the archive, or our leader cannot ask it
+    kNotAsked,  // it recovers from the archive, or our leader cannot ask it
     kFollows,
     kPromoted
   };
-  // Refuses unless that site is this cluster's and, if it follows by streaming, has all that is here now.
+  // Refuses unless the other site belongs to this cluster and, if it streams, has all of this site's current WAL.
   Other check_demotion(bool shares_archive);
-  // Says which commits only this site has, and keeps their WAL unless this is a dry run.
+  // Reports the commits that only this site has, and keeps their WAL unless this is a dry run.
   void tell_own_commits();
-  // After a demotion towards a site that follows.
+  // Called after a demotion while the other site is still a standby cluster.
   void require_last_checkpoint();
-  // Empty if nothing is seen to be lost.
+  // What a promotion would lose; empty if no loss is detected.
   std::string loss_of_promotion();
 
  private:
-  // By the leader. Nothing: it runs Patroni or an earlier release, or there is no address.
+  // Asks the leader to check the servers. Nothing: it runs Patroni or an earlier release, or there is no address.
   std::optional<operations::SeenServers> look();
   MemberSteps on_leader() const;
-  // Waits some seconds until a server there has come so far, or is promoted. Returns the bytes that are missing.
+  // Waits a few seconds until a server of the other site has reached `position`, or is promoted. Returns the bytes that
+  // are missing.
   std::uint64_t await_arrival(model::Lsn position);
 
   Client& client_;
