@@ -21,7 +21,7 @@ std::string text_of(const Answer& answer) {
   return fmt::format("status code={}, ({})", answer.status, model::on_one_line(answer.body));
 }
 
-// Whether asking again may help: the agent is busy, has no store just now, or has not seen yet who drives.
+// Whether a retry may help: the agent is busy, cannot reach the store, or has not yet seen the new coordinator.
 bool is_passing(const Answer& answer) {
   return answer.status == 503 || answer.status == 429 || (answer.status == 409 && answer.body == kNotTheDriver);
 }
@@ -32,11 +32,11 @@ void take_answer(Assignment& assignment, const Answer& answer) {
   if (answer.status == 501 || lacks_step) return assignment.fail(kLacksStep);
   if (answer.status == 401)
     return assignment.fail(
-        fmt::format("it refuses: {}. This needs the login of its API: run it on a member with data, not "
-                    "on a witness, or set PATRONI_CTL_USERNAME and PATRONI_CTL_PASSWORD",
+        fmt::format("request rejected: {}. The REST API's credentials are required: run this command on a data node, "
+                    "not on a witness, or set PATRONI_CTL_USERNAME and PATRONI_CTL_PASSWORD",
                     text_of(answer)));
-  if (answer.status == 409) return assignment.fail("it refuses: " + model::on_one_line(answer.body));
-  if (answer.status != 200) return assignment.fail("it refuses: " + text_of(answer));
+  if (answer.status == 409) return assignment.fail("request rejected: " + model::on_one_line(answer.body));
+  if (answer.status != 200) return assignment.fail("request rejected: " + text_of(answer));
   json::object news = object_in(answer);
   assignment.report.text = model::text_at(news, "progress");
   if (news.contains("failure")) return assignment.fail(model::text_at(news, "failure"));
@@ -63,7 +63,7 @@ boost::asio::awaitable<void> ask_for_step(std::shared_ptr<DriverServices> servic
                             {"arguments", has_begun ? json::object() : step.arguments}};
     Call call{"POST", has_begun ? "matriarch/steps/progress" : "matriarch/steps", model::write_json(body), 5s};
     if (!assignment->unheard_since)
-      assignment->unheard_since = services->clock().now() + 1s;  // a member holds a question about progress that long
+      assignment->unheard_since = services->clock().now() + 1s;  // a member delays a progress request this long
     const model::Instant unheard_since = assignment->unheard_since.value();
     const auto answer = co_await services->call(assignment->api_url, std::move(call));
     if (assignment->is_dropped) break;
@@ -78,7 +78,7 @@ boost::asio::awaitable<void> ask_for_step(std::shared_ptr<DriverServices> servic
     assignment->report.text.clear();
     if (answer->status == 202 && ++beginnings > kMostBeginnings) {
       assignment->report.was_interrupted = false;
-      assignment->fail("its agent ends again and again: see its log");
+      assignment->fail("the agent keeps restarting during this step: see its log");
     } else if (answer->status == 202 || answer->status == 404) {
       has_begun = answer->status == 202;
       assignment->report.was_interrupted |= !has_begun;

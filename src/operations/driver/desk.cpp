@@ -37,7 +37,7 @@ void require(bool is_so, const std::string& otherwise) {
   if (!is_so) throw BadRequest(otherwise);
 }
 
-// The keys that a request may have beside "kind". `request` is the kind for a submission, and else the route.
+// The keys that a request may have besides "kind". `request` is the kind for a submission, and otherwise the route.
 Words keys_of(const std::string& request) {
   static const std::map<std::string, Words> keys{
       {"restore", {"dry_run", "to", "to_name", "timeline", "backup", "member", "finish"}},
@@ -61,11 +61,11 @@ Words keys_of(const std::string& request) {
 
 std::string_view type_of(const json::value& sample) {
   if (sample.is_bool()) return "true or false";
-  if (sample.is_number()) return "a whole number";
-  return sample.is_array() ? "a list of texts" : "a text";
+  if (sample.is_number()) return "an integer";
+  return sample.is_array() ? "a list of strings" : "a string";
 }
 
-// Unknown keys are refused: a misspelt one would silently leave an option out of something that replaces data.
+// Unknown keys are rejected: a misspelt one would silently drop an option of an operation that replaces data.
 DeskBody read_body(const DeskRequest& request) {
   const std::string name = request.action == "submit" ? model::text_at(request.body, "kind") : "/" + request.action;
   const Words keys = keys_of(name);
@@ -88,7 +88,7 @@ Restore restore_in(const DeskBody& body, DriverServices& services) {
   const auto lsn = model::parse_lsn(body.to);
   require(body.to_name.empty() ? time || lsn : body.to.empty() && body.to_name.size() < 64,
           R"(expected "to", a time as in 2030-05-29T14:32:00+02:00 or an LSN, or "to_name")");
-  require(time <= services.clock().wall_now(), "that time is in the future");
+  require(time <= services.clock().wall_now(), "the recovery target time is in the future");
   RecoveryTarget& target = restore.aim;
   if (time)
     target = {"time", model::format_timestamp(*time, {}, ' ')};
@@ -150,7 +150,8 @@ asio::awaitable<Answer> submit(std::shared_ptr<DriverServices> services, DeskReq
   operation.actor = request.actor;
   operation.finishes = body.finish;
   operation.is_dry_run = body.dry_run;
-  Requester requester(services, lane_of(operation), [](const std::string&) { throw Failure("a backup is under way"); });
+  Requester requester(services, lane_of(operation),
+                      [](const std::string&) { throw Failure("a backup is in progress"); });
   co_await requester.submit(operation);
   co_return document(202, operation);
 }
@@ -161,20 +162,20 @@ asio::awaitable<Answer> serve(std::shared_ptr<DriverServices> services, DeskRequ
   if (request.action == "submit") co_return co_await submit(services, request, body);
   Requester requester(services, body.kind == "backup" ? Lane::kBackups : Lane::kCluster, [](const std::string&) {});
   auto operation = co_await requester.find();
-  if (!operation) co_return Answer{404, "no operation is under way, or has ended lately"};
+  if (!operation) co_return Answer{404, "no operation is in progress or has ended recently"};
   if (request.action == "follow") {
     const model::Instant until = services->clock().now() + 10s;
     requester.goes_on = [&](const Operation& now) {
       return now.said <= body.from_line && services->clock().now() < until;
     };
-    requester.notes_end = request.actor == operation->actor;  // a monitor's look does not count as the operator's
+    requester.notes_end = request.actor == operation->actor;  // a poll by a monitor does not mark the end as seen
     const Operation followed = co_await requester.follow();
     co_return document(200, followed, body.from_line);
   }
   if (operation->state == State::kEnded || lane_of(*operation) == Lane::kBackups)
-    throw Failure(operation->name() + " takes no word now");
+    throw Failure(operation->name() + " accepts no further requests");
   if (!body.kind.empty() && body.kind != operation->name())
-    throw Failure(operation->name() + " is under way, and not " + body.kind);
+    throw Failure(operation->name() + " is in progress, not " + body.kind);
   const std::int64_t said = operation->said;
   const Word word = word_in(request.action, body);
   const Unwritten no_secrets;

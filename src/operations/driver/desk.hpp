@@ -1,4 +1,4 @@
-// The routes of the API by which an admin submits an operation, follows it, and finishes, stops or turns it
+// The REST routes with which an admin submits, follows, finishes, stops or rolls back an operation
 // (docs/reference/rest.md).
 #pragma once
 
@@ -13,13 +13,13 @@ struct DeskRequest {
   std::string why_files_are_closed;
 };
 
-// A document for 200 and 202, else a sentence. REQUIRES: access was granted.
+// The body is a JSON document for 200 and 202, and otherwise a message. REQUIRES: access was granted.
 boost::asio::awaitable<Answer> answer_at_desk(std::shared_ptr<DriverServices> services, DeskRequest request);
 
-// Fills in "{matriarch}" for the API and the log, whose reader has not called the program by a name of their own.
+// Replaces "{matriarch}" with "matriarch" for the API and the log, where the user's invocation is not known.
 std::string with_program(const std::string& text);
 
-// As the API and `operation --json` show it, with its lines from that number on.
+// The operation as the API and `operation --json` show it, with its output from `from_line` on.
 json::object operation_document(const Operation& operation, std::int64_t from_line);
 
 }  // namespace matriarch::operations

@@ -12,7 +12,7 @@ using model::text_at;
 
 namespace {
 
-// An end that nobody has seen waits for the operator, whose connection may have dropped.
+// An outcome that has not been shown is kept for the operator, whose connection may have dropped.
 constexpr model::Milliseconds kSeenEndStays = 5s, kUnseenEndStays = 24h;
 
 std::string version_of(const json::object& record) {
@@ -47,7 +47,7 @@ asio::awaitable<void> Dispatcher::run() {
     }
     driver_.reset();
     if (!trouble.empty() && trouble != trouble_)
-      journal_.log(ports::Level::kError, "this agent cannot drive the operation: " + trouble);
+      journal_.log(ports::Level::kError, "this agent cannot coordinate the operation: " + trouble);
     trouble_ = trouble;
     if (!trouble.empty()) co_await clock.sleep_until(clock.now() + 2 * kLeaseOfDriver);
     co_await alarm_.sleep_until(clock.now() + (seen_.empty() ? 1h : 500ms));
@@ -58,7 +58,7 @@ asio::awaitable<void> Dispatcher::look(View view) {
   if (!view) co_return;
   const json::object& record = record_in(*view, lane_);
   const model::Instant now = services_->clock().now();
-  // A lease cannot be renewed while the store is away, and does not run out meanwhile.
+  // A lease cannot be renewed while the store is unreachable, so it does not expire during that time.
   if (const std::string version = version_of(record);
       version != std::exchange(seen_, version) || !services_->store().connected())
     seen_since_ = now;
@@ -68,17 +68,17 @@ asio::awaitable<void> Dispatcher::look(View view) {
       now > seen_since_ + (is_wanted ? kUnseenEndStays : kSeenEndStays)) {
     auto [kind, ledger] = ledger_with(*view, lane_, json::object());
     const auto cleared = co_await services_->write_ledger(kind, std::move(ledger));
-    if (!cleared) seen_since_ = now;  // another has been quicker, or the store is away
+    if (!cleared) seen_since_ = now;  // another agent was quicker, or the store is unreachable
   }
   auto operation = is_free(record) ? read_record(record) : std::nullopt;
   if (operation && !needs_command(*operation)) co_await drive(std::move(*operation), record);
 }
 
 // Whether this agent may take the record. With lock_commands it never does: write access to the store must not be
-// enough to give it orders.
+// enough to give the agent orders.
 bool Dispatcher::is_free(const json::object& record) const {
   if (text_at(record, "state") != name_of(State::kRunning) || services_->settings().lock_commands) return false;
-  // A record with this member's name is that of its former agent, which has ended when the member was held or released.
+  // A record with this member's name is from its previous agent, which exited when the member was held or released.
   const std::string driver = text_at(record, "driver");
   return driver.empty() || driver == services_->name() || services_->clock().now() > seen_since_ + kLeaseOfDriver;
 }
@@ -107,7 +107,7 @@ void Dispatcher::keep_in_journal(const Operation& operation, std::int64_t& told)
     journal_.event("operation_step", {{"operation", operation.name()}, {"what", what}});
   if (operation.state == State::kRunning || (lane_ == Lane::kBackups && operation.trouble.failure.empty())) return;
   const std::string outcome = !operation.stopped.empty() ? operation.stopped
-                              : operation.goes_back()    ? "it was taken back"
+                              : operation.goes_back()    ? "rolled back"
                                                          : "it has succeeded";
   journal_.event(operation.trouble.failure.empty() ? "operation_ended" : "operation_failed",
                  {{"operation", operation.name()}, {"outcome", with_program(outcome)}});

@@ -1,4 +1,5 @@
-// The part of an agent that watches an operation's record, and drives it if it has no driver, or one that is silent.
+// The part of an agent that watches an operation's record, and coordinates the operation if it has no coordinator or
+// the coordinator's lease has expired.
 #pragma once
 
 #include "operations/driver/driver.hpp"
@@ -11,7 +12,7 @@ class Dispatcher {
   Dispatcher(std::shared_ptr<ServicesWithStore> services, Lane lane, ports::Journal& journal,
              Driver::Machines machines = machine_of);
 
-  // For as long as the agent lives.
+  // Runs for the lifetime of the agent.
   boost::asio::awaitable<void> run();
   // The store has changed.
   void wake();
@@ -28,9 +29,9 @@ class Dispatcher {
   Driver::Machines machines_;
   agent::Alarm alarm_;
   std::optional<Driver> driver_;
-  std::string seen_;  // what changes with each write of the record; empty: there is none
+  std::string seen_;  // changes with each write of the record; empty if there is no record
   model::Instant seen_since_{};
-  std::string trouble_;  // the last that was logged
+  std::string trouble_;  // the last error that was logged
 };
 
 }  // namespace matriarch::operations

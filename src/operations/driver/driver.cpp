@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// How long a command waits for a store that does not answer. An agent waits without a limit.
+// How long a command waits for an unreachable store. An agent waits indefinitely.
 constexpr model::Milliseconds kPatienceWithStore = 30s;
 constexpr int kMostRowsAtOnce = 1'000;
 
@@ -92,7 +92,7 @@ asio::awaitable<void> Driver::run() {
     const bool is_saved = co_await save();
     if (!is_saved) {
       if (!services_->is_agent() && clock.now() > store_seen_at + kPatienceWithStore)
-        throw Failure("the store takes no note of this");
+        throw Failure("could not write the operation's record to the store");
       co_await clock.sleep_until(clock.now() + 50ms);
       continue;
     }
@@ -114,7 +114,9 @@ void Driver::collect_reports() {
         now > *assignment->unheard_since + 500ms)
       report.silent_for = std::chrono::duration_cast<model::Milliseconds>(now - *assignment->unheard_since);
     if (assignment->is_refused && has_record_ && services_->is_agent() && !std::exchange(operation_.is_attached, true))
-      operation_.say(fmt::format("{} does not let {} in, so only a command can drive this", member, services_->name()));
+      operation_.say(
+          fmt::format("the REST API of {} rejects requests from {}, so only a command can coordinate this operation",
+                      member, services_->name()));
   }
 }
 
@@ -127,10 +129,10 @@ bool Driver::has_to_let_go() const {
   return has_record_ && (services_->is_agent() ? needs_command(operation_) : hands_over_ && !needs_command(operation_));
 }
 
-// Walks the table up to its next order. Returns nothing if this driver has to let go first.
+// Advances the state machine to its next order. Returns nothing if this coordinator must give up the record first.
 std::optional<Order> Driver::advance() {
   for (int rows = 0; !has_to_let_go(); ++rows) {
-    if (rows == kMostRowsAtOnce) throw Failure("its table goes round in a circle at " + operation_.row);
+    if (rows == kMostRowsAtOnce) throw Failure("the operation's state machine is stuck in a loop at " + operation_.row);
     reports_.waited = std::chrono::duration_cast<model::Milliseconds>(services_->clock().now() - row_began_at_);
     const StateMachine& machine = machines_(operation_);
     Move move = next(machine, std::move(operation_), reports_);
@@ -166,7 +168,7 @@ asio::awaitable<bool> Driver::save() {
   const bool lets_go = has_to_let_go();
   operation_.lease.driver = lets_go ? "" : services_->name();
   operation_.lease.runner = lets_go ? "" : fmt::format("{}-{}", token_, operation_.sequence);
-  // A new row or line is written at once. Progress changes with every look, and waits for the next renewal.
+  // A new row or line is written at once. Progress changes with every poll, so it waits for the next renewal.
   const bool has_news = lets_go ||
                         operation_.lease.runner != model::text_at(record_in(*reports_.cluster, lane), "runner") ||
                         operation_.said != saved_lines_;
@@ -188,7 +190,7 @@ std::string Driver::id_of_row() const {
 std::shared_ptr<Assignment> Driver::assignment_for(const std::string& member) {
   const auto [at, is_new] = assignments_.try_emplace(member);
   if (is_new) at->second = std::make_shared<Assignment>(Assignment{.on_end = [this] { wake(); }});
-  // A Pod that is made anew has another address.
+  // A Pod that is recreated has a new address.
   const model::Member* key = reports_.cluster->find(model::MemberName(member));
   const auto noted = operation_.members.find(member);
   if (key != nullptr && noted != operation_.members.end()) noted->second = key->api_url;
@@ -254,7 +256,7 @@ void Driver::make_passwords(const Words& users) {
   assignment->end(Report::Outcome::kDone, {});
 }
 
-// A write that has met another version, or whose answer is lost, is decided anew on the next view.
+// A write that hits a version conflict, or whose reply is lost, is decided again from the next view.
 asio::awaitable<void> Driver::carry_out_in_store(Order order) {
   const bool is_of_next =
       std::holds_alternative<ReadNextStore>(order) || std::holds_alternative<ReserveNextStore>(order);

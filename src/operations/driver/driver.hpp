@@ -1,8 +1,9 @@
-// Carries out what an operation's table asks for (docs/reference/invariants.md O2).
+// The coordinator: carries out the orders of an operation's state machine (docs/reference/invariants.md O2).
 //
-// The record is its key: it names the driver, which renews it every two seconds by compare-and-swap. Nothing is asked
-// of anybody before the record says so, and each row has a `runner` of its own, which the members compare with the
-// record's. So a driver that was replaced can do nothing, and the clocks only decide when another takes over.
+// The record is also the lock: it names the coordinator, which renews it every two seconds by compare-and-swap. No
+// order is sent before the record reflects it, and each row has its own `runner` token, which the members compare with
+// the record's. A coordinator that was replaced can therefore do nothing, and clocks only decide when another takes
+// over.
 #pragma once
 
 #include "agent/alarm.hpp"
@@ -16,11 +17,11 @@ inline constexpr model::Milliseconds kBetweenBeats{2'000}, kLeaseOfDriver{8'000}
 
 class Driver {
  public:
-  // Is called after each change, with the lines that are not in the record. It returns false to stop the driver.
+  // Called after each change, including the lines that are not in the record. Returns false to stop the Driver.
   using Watch = std::function<bool(const Operation&)>;
   using Machines = std::function<const StateMachine&(const Operation&)>;
   using Tell = std::function<void(const std::string& line)>;
-  // Runs another operation for which a row of this one asks, and ends the assignment with its outcome.
+  // Runs a nested operation that a row has requested, and ends the assignment with its outcome.
   using Delegation = boost::asio::awaitable<void> (*)(std::shared_ptr<DriverServices>, std::shared_ptr<Assignment>,
                                                       Operation, bool has_record, Tell);
 
@@ -30,8 +31,8 @@ class Driver {
   Driver& operator=(const Driver&) = delete;
   ~Driver();
 
-  // Takes the record over, unless it has changed since it was `found`. Ends when the operation does not run any more,
-  // or is another's to drive. With `hands_over`, a command leaves it to the agents as soon as they can drive it.
+  // Takes over the record, unless it has changed since it was `found`. Returns when the operation is no longer running,
+  // or has another coordinator. With `hands_over`, a command passes it to the agents as soon as they can coordinate it.
   boost::asio::awaitable<void> drive(json::object found, bool hands_over);
   // For an operation that changes nothing, and for a user who may not write to the store.
   boost::asio::awaitable<void> drive_without_record();
@@ -52,7 +53,7 @@ class Driver {
   boost::asio::awaitable<void> carry_out_in_store(Order order);
   DriverServices::InStore<void> write(Order order);
   void make_passwords(const Words& users);
-  // A new assignment for that member; null if it has one in this row already, whose address is then brought up to date.
+  // A new assignment for the member. If it already has one in this row, updates its address and returns null.
   std::shared_ptr<Assignment> assignment_for(const std::string& member);
   void keep_only_assignments_for(const Words& members);
   std::string id_of_row() const;
@@ -65,7 +66,7 @@ class Driver {
   agent::Alarm alarm_;
   std::string token_ = services_->random_id();
   bool has_record_ = false, hands_over_ = false, is_done_ = false;
-  bool follows_lost_driver_ = false;          // until the first row that it has taken over has ended
+  bool follows_lost_driver_ = false;          // until the first row after the takeover has ended
   json::object known_;                        // the record as it was found
   std::int64_t saved_lines_ = 0, looks_ = 0;  // `looks_` counts how often this row has waited
   model::Instant saved_at_{}, row_began_at_{};

@@ -12,7 +12,7 @@ namespace {
 
 constexpr model::Milliseconds kHeldKeyLasts{10'000}, kBetweenRenewals{2'000};
 
-// Patroni does not know a held member. The tags keep it from choosing it for anything.
+// Patroni has no concept of a held member. The tags keep Patroni from choosing this member for any role.
 json::object held_document(const model::Settings& settings, bool is_promoted) {
   return {{"api_url", settings.restapi.api_url()},
           {"state", model::kHeld},

@@ -1,4 +1,4 @@
-// The key of a member that is held, so that nobody takes it for lost, and the driver knows its address.
+// Publishes a held member's key, so that the member is not considered lost and the coordinator knows its address.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -16,10 +16,10 @@ struct HeldMember {
   boost::asio::any_io_executor of_leases;
   ports::Clock& clock;
   std::shared_ptr<const model::Settings> settings;
-  std::function<boost::asio::awaitable<bool>()> runs_as_primary = {};  // true if somebody has promoted it by hand
+  std::function<boost::asio::awaitable<bool>()> runs_as_primary = {};  // true if it was promoted manually
 };
 
-// For as long as the agent lives.
+// Runs for the lifetime of the agent.
 boost::asio::awaitable<void> keep_held_key(HeldMember member);
 
 }  // namespace matriarch::operations

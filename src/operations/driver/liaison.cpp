@@ -68,7 +68,7 @@ asio::awaitable<void> Liaison::run() {
 
 asio::awaitable<View> Liaison::ask_other_site(model::OtherSite other, std::optional<Forgotten>& forgotten) {
   std::ranges::stable_partition(other.members, [&](const model::ListedMember& one) { return one.name == via_; });
-  std::string silence = "it has no members";
+  std::string silence = "no members of it are known";
   for (const model::ListedMember& member : other.members) {
     Call call{.method = "GET", .endpoint = "matriarch/cluster", .timeout = kForOneMember, .with_login = true};
     const auto answer = co_await services_->call(member.api_url, std::move(call));
@@ -91,19 +91,21 @@ asio::awaitable<View> Liaison::ask_other_site(model::OtherSite other, std::optio
   co_return nullptr;
 }
 
-// If the write fails, the next look decides anew.
+// If the write fails, the next poll decides again.
 asio::awaitable<bool> Liaison::configure(View own, json::object wanted) {
   if (model::same_configuration(own->configuration(), wanted)) co_return false;
   const bool closes = model::site_leads(own->configuration()) && !model::site_leads(wanted);
-  // Members may differ in what they have last heard, and in their files: they would undo each other's changes.
+  // Members may differ in what they last heard, and in their configuration files, so they would undo each other's
+  // changes.
   if (!closes && !own->is_led_by(services_->settings().name)) co_return false;
   const auto written = co_await services_->write_config(own, std::move(wanted));
-  if (written && closes) journal_.log(ports::Level::kWarning, "the other site has been promoted: this one closes");
+  if (written && closes)
+    journal_.log(ports::Level::kWarning, "the other site has been promoted, so this site stops accepting writes");
   co_return written || closes;
 }
 
 asio::awaitable<void> Liaison::look(View own) {
-  // First what needs no answer: a new site is not there to give one before pg_hba lets it in.
+  // First make the changes that need no reply: a new site cannot reply until pg_hba admits it.
   json::object alone = configuration_beside(*own, nullptr, services_->settings().postgresql);
   const bool has_changed = co_await configure(own, std::move(alone));
   if (has_changed) co_return;
@@ -135,7 +137,7 @@ asio::awaitable<std::optional<model::Lsn>> Liaison::position_of_leader(View site
   co_return told.in_recovery ? told.position() : told.location;
 }
 
-// The seconds come from this host's clock alone: how long ago the site that leads was where the other one is now.
+// The lag in seconds uses only this host's clock: how long ago the primary site was at the standby site's position.
 asio::awaitable<void> Liaison::measure(View own, View theirs) {
   model::OtherSiteSeen seen{.leads = model::site_leads(theirs->configuration()),
                             .has_other_system = theirs->system_id() && own->system_id() != theirs->system_id(),

@@ -37,7 +37,7 @@ void for_each_part(Progress& progress, const Visit& visit) {
   visit(progress.news);
 }
 
-// What `status` shows of it. This is derived anew at each write, and read_record() passes it over.
+// What `status` shows of the operation. It is derived again at each write, and read_record() ignores it.
 json::object summary_for_status(const Operation& operation) {
   const StateMachine& machine = machine_of(operation);
   const Stage* stage = machine.find(operation.way, operation.phase);
@@ -51,8 +51,8 @@ json::object summary_for_status(const Operation& operation) {
   }
   return {{"says", !operation.doing.empty()         ? operation.doing
                    : stage != nullptr               ? sentence_of(*stage, operation)
-                   : operation.way == Way::kTurning ? "asking whether there is a way back"
-                                                    : "its beginning"},
+                   : operation.way == Way::kTurning ? "check whether a rollback is possible"
+                                                    : "starting"},
           {"steps", std::move(steps)},
           {"number", number},
           {"command", command_of(operation)},
@@ -73,7 +73,7 @@ Operation::Kind read_kind(const json::object& record) {
   if (name == "import") return decode<Import>(record);
   if (name == kSiteMove) return decode<SiteMove>(record);
   if (name == kSiteFollow) return decode<SiteFollow>(record);
-  throw Failure("no such kind");
+  throw Failure("unknown kind of operation");
 }
 
 std::optional<Phase> phase_named(const std::string& name) {
@@ -81,11 +81,11 @@ std::optional<Phase> phase_named(const std::string& name) {
   return decode<Position>({{"phase", name}}).phase;
 }
 
-// Format 1, of release 0.2.0, has only the name of the present step. That says enough where the operation leaves a
-// whole cluster. The others have moved directories in a way that no step of today takes back.
+// Format 1, of release 0.2.0, has only the name of the current step. That is enough for operations that leave the
+// cluster healthy. The others have moved directories in a way that no current step can undo.
 void read_format_1(const json::object& record, Operation& operation) {
   if (machine_of(operation).needs_everybody())
-    throw Failure("0.2.0 has begun it, and 0.4.0 is the last that can end it");
+    throw Failure("it was started by 0.2.0, and 0.4.0 is the last release that can finish it");
   operation.phase = phase_named(text_at(record, "step"));
   operation.way = Way::kForward;
   operation.state = record.contains("stopped") ? State::kStopped : State::kRunning;
@@ -120,14 +120,14 @@ std::string command_of(const Operation& operation) {
 }
 
 json::object write_record(const Operation& operation) {
-  // A reader of format 1 finds no step of that name, and stops.
+  // A release that reads only format 1 finds no step of this name, and stops.
   json::object record{{"format", kFormat}, {"kind", operation.name()}, {"step", "of a later version"}};
   Progress progress = static_cast<const Progress&>(operation);
   for_each_part(progress, [&](const auto& part) { add(record, encode(part)); });
   add(record, std::visit([](const auto& kind) { return encode(kind); }, operation.kind));
   add(record, summary_for_status(operation));
   if (operation.state != State::kEnded) return record;
-  // Readers take a record with these keys for that of an operation under way.
+  // Readers treat a record with these keys as an operation in progress.
   for (const char* key : {"members", "primary", "beat_at", "runner", "way_back"}) record.erase(key);
   return record;
 }
@@ -139,13 +139,14 @@ std::optional<Operation> read_record(const json::object& record) {
     for_each_part(operation, [&]<typename Part>(Part& part) { part = decode<Part>(record); });
     const json::value* format = record.if_contains("format");
     if (format == nullptr) read_format_1(record, operation);
-    if (format != nullptr && *format != kFormat) throw Failure("no such format");
+    if (format != nullptr && *format != kFormat) throw Failure("unknown record format");
     if (operation.phase && machine_of(operation).find(operation.way, operation.phase) == nullptr)
-      throw Failure("no such phase");
+      throw Failure("unknown phase");
     return operation;
   } catch (const Failure& cause) {
     throw Failure(
-        fmt::format("another version of Matriarch has begun this operation: go on with that one ({})", cause.what()));
+        fmt::format("this operation was started by another version of Matriarch: continue it with that version ({})",
+                    cause.what()));
   }
 }
 

@@ -12,9 +12,9 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr model::Milliseconds kForAnAgentToBegin = 3s, kBetweenProgress = 3s;
-// During a move of the store none answers, until the members have taken the records over.
+// During a store move, neither store answers until the members have copied the records.
 constexpr model::Milliseconds kPatienceWithAbsentStore = 3min;
-// A new operation waits this long for the record of the last, so that whoever follows that one sees its end.
+// A new operation waits this long before it replaces the previous record, so that followers of that one see its end.
 constexpr model::Milliseconds kEndStays = 2s;
 constexpr model::Milliseconds kLongestWaitForTurn = 24h;
 
@@ -45,7 +45,7 @@ Operation begun(Operation operation, DriverServices& services) {
   return operation;
 }
 
-// A rolling restart or a rotation that was given up leaves a whole cluster, and is in nobody's way.
+// An abandoned rolling restart or rotation leaves the cluster healthy, and does not block a new operation.
 void require_free_lane(const model::Cluster& cluster, model::WallTime now) {
   const json::object& record = record_in(cluster, Lane::kCluster);
   const auto other = read_record(record);
@@ -53,13 +53,13 @@ void require_free_lane(const model::Cluster& cluster, model::WallTime now) {
   const bool is_driven = other->state == State::kRunning &&
                          !checks::is_older_than(model::text_at(record, "beat_at"), 2 * kLeaseOfDriver, now);
   if (!other->offers.empty())
-    throw Failure(fmt::format("{} has not ended. `{{matriarch}} status` shows the ways to end it", other->name()));
+    throw Failure(fmt::format("{} has not finished. `{{matriarch}} status` shows how to finish it", other->name()));
   if (machine_of(*other).needs_everybody())
     throw Failure(
-        fmt::format("{} has not ended. Finish it first: {{matriarch}} {}", other->name(), command_of(*other)));
+        fmt::format("{} has not finished. Finish it first: {{matriarch}} {}", other->name(), command_of(*other)));
   if (is_driven && !other->is_attached)
-    throw Failure(fmt::format("{} is under way. To see it go on: {{matriarch}} operation follow", other->name()));
-  if (is_driven) throw Failure(fmt::format("{} is under way, by {}", other->name(), other->lease.driver));
+    throw Failure(fmt::format("{} is in progress. To watch it: {{matriarch}} operation follow", other->name()));
+  if (is_driven) throw Failure(fmt::format("{} is in progress, coordinated by {}", other->name(), other->lease.driver));
 }
 
 Requester::Requester(std::shared_ptr<DriverServices> services, Lane lane, Tell tell)
@@ -71,7 +71,7 @@ asio::awaitable<View> Requester::read() {
   for (bool has_told = false;;) {
     auto view = co_await services_->read();
     if (view) co_return std::move(*view);
-    // Before there is something to follow, nobody wants to wait.
+    // Fail at once if there is no operation to follow yet.
     if (id_.empty() || clock.now() > began + kPatienceWithAbsentStore) throw Failure(view.error().what);
     if (clock.now() > began + 10s && !std::exchange(has_told, true))
       tell_("    waiting for the store: " + view.error().what);
@@ -83,7 +83,7 @@ asio::awaitable<bool> Requester::write(View over, json::object record) {
   auto [kind, ledger] = ledger_with(*over, lane_, record);
   const auto written = co_await services_->write_ledger(kind, std::move(ledger));
   if (!written && written.error().failure == ports::StoreFailure::kRejected)
-    throw Failure("the store takes no note of this: " + written.error().what);
+    throw Failure("could not write the operation's record to the store: " + written.error().what);
   if (!written) co_await services_->clock().sleep_until(services_->clock().now() + 20ms);
   co_return written.has_value();
 }
@@ -124,8 +124,8 @@ asio::awaitable<void> Requester::submit(Operation operation) {
     if (model::text_at(record, "id") == id_) co_return;
     if (lane_ == Lane::kCluster) require_free_lane(*view, clock.wall_now());
     if (lane_ == Lane::kBackups && checks::has_backup_under_way(checks::backups_of(*view), clock.wall_now())) {
-      if (waits++ == 0) tell_("waiting for the backup that is under way");
-      if (clock.now() > deadline) throw Failure("another backup has not ended within a day");
+      if (waits++ == 0) tell_("waiting for the running backup to finish");
+      if (clock.now() > deadline) throw Failure("another backup has not finished within a day");
       busy_at = clock.now();
       co_await clock.sleep_until(clock.now() + 500ms);
     } else if (model::text_at(record, "state") == name_of(State::kEnded) && !record.contains("was_seen") &&
@@ -136,7 +136,7 @@ asio::awaitable<void> Requester::submit(Operation operation) {
       operation.lease.beat_at = model::format_timestamp(clock.wall_now());
       const bool is_written = co_await write(view, write_record(operation));
       if (is_written) co_return;
-      if (++failures == 20) throw Failure("the store takes no note of this");
+      if (++failures == 20) throw Failure("could not write the operation's record to the store");
     }
   }
 }
@@ -159,7 +159,7 @@ asio::awaitable<void> Requester::pass_on(Word word, Unwritten unwritten) {
     const bool is_written = co_await write(view, write_record(wished));
     if (is_written) co_return;
   }
-  throw Failure("the store takes no note of this");
+  throw Failure("could not write the operation's record to the store");
 }
 
 void Requester::tell_news(const Operation& operation) {
@@ -202,13 +202,13 @@ asio::awaitable<Operation> Requester::follow() {
     const json::object& record = record_in(*view, lane_);
     auto operation = read_record(record);
     if (!operation || operation->id != id_)
-      throw Failure("it has ended, and another has taken its record: `{matriarch} events` tells how");
+      throw Failure("the operation has ended, and its record has been replaced. `{matriarch} events` shows the result");
     if (record != std::exchange(last, record)) changed_at = clock.now();
     if (operation->sequence != std::exchange(sequence, operation->sequence)) moved_at = clock.now();
     tell_news(*operation);
     if (operation->state == State::kEnded && !operation->ending.was_seen && notes_end) {
       operation->ending.was_seen = true;
-      // Agents clear it away a little later, when all who follow have seen it.
+      // Agents remove the record a little later, when every client that follows the operation has seen its end.
       json::object seen = lacks_agents ? json::object() : write_record(*operation);
       const bool is_written = co_await write(view, std::move(seen));
       if (!is_written && clock.now() < changed_at + kEndStays) continue;

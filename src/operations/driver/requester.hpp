@@ -1,6 +1,7 @@
-// The side of whoever asks for an operation: it submits it, passes the operator's requests on, and follows it.
+// The client's side of an operation: submits it, passes on the operator's requests, and follows its progress.
 //
-// A command also drives it where no agent does: while it needs the command, and among Patroni members.
+// A command also coordinates the operation when no agent does: while a phase needs the command, and among Patroni
+// members.
 #pragma once
 
 #include "operations/driver/driver.hpp"
@@ -13,24 +14,25 @@ class Requester {
   using Tell = Driver::Tell;
   Requester(std::shared_ptr<DriverServices> services, Lane lane, Tell tell);
 
-  // False: stop following. The operation goes on.
+  // Returns false to stop following. The operation itself continues.
   std::function<bool(const Operation&)> goes_on = [](const Operation&) { return true; };
-  // An end that it follows counts as seen.
+  // Whether following an operation to its end marks that end as seen.
   bool notes_end = true;
 
-  // The operation in the store, whether it has ended or not. From now on it is the one that is followed.
+  // The operation in the store, whether or not it has ended. From now on, this is the operation that is followed.
   boost::asio::awaitable<std::optional<Operation>> find();
-  // Drives it in this process and without a record, until it stops or `is_enough` says so.
+  // Runs the operation in this process and without a record, until it stops or `is_enough` returns true.
   boost::asio::awaitable<Operation> drive_here(Operation operation, std::function<bool(const Operation&)> is_enough);
-  // Writes its record. A backup first waits until no other runs. If the record has this id already, nothing is written.
+  // Writes the record. A backup first waits for any other backup. If the record already has this id, nothing is
+  // written.
   boost::asio::awaitable<void> submit(Operation operation);
   boost::asio::awaitable<void> pass_on(Word word, Unwritten unwritten);
-  // Tells its lines until it does not run any more, and drives it if nobody else does.
+  // Prints the operation's output until it is no longer running, and coordinates it if nothing else does.
   boost::asio::awaitable<Operation> follow();
 
  private:
   boost::asio::awaitable<View> read();
-  // False: the record has changed, or the answer is lost.
+  // Returns false if the record has changed, or the reply was lost.
   boost::asio::awaitable<bool> write(View over, json::object record);
   void tell_news(const Operation& operation);
   bool has_to_drive(const Operation& operation, model::Milliseconds unchanged_for) const;
@@ -41,7 +43,7 @@ class Requester {
   Tell tell_;
   std::string id_;
   Unwritten unwritten_;
-  bool has_spoken_ = false;  // it has submitted it, or passed a word on
+  bool has_spoken_ = false;  // it has submitted the operation, or passed on a request
   std::int64_t told_ = 0;
   model::Instant progress_told_at_{};
 };
@@ -49,9 +51,9 @@ class Requester {
 // A Driver::Delegation.
 boost::asio::awaitable<void> delegate(std::shared_ptr<DriverServices> services, std::shared_ptr<Assignment> assignment,
                                       Operation operation, bool has_record, Driver::Tell tell);
-// The operation with an id and its times, as far as it has none yet.
+// Gives the operation an id and its timestamps, where it has none yet.
 Operation begun(Operation operation, DriverServices& services);
-// Throws Failure if another is under way in the cluster's lane.
+// Throws Failure if another operation is in progress in the cluster's lane.
 void require_free_lane(const model::Cluster& cluster, model::WallTime now);
 
 }  // namespace matriarch::operations

@@ -5,7 +5,8 @@ namespace matriarch::operations {
 DriverServices::InStore<View> ServicesWithStore::read() {
   auto view = co_await store().read(kForStore);
   if (view && (*view)->is_closed())
-    co_return std::unexpected(ports::StoreError{ports::StoreFailure::kConflict, "the cluster is between two stores"});
+    co_return std::unexpected(
+        ports::StoreError{ports::StoreFailure::kConflict, "the cluster is moving to another store"});
   co_return view;
 }
 

@@ -1,4 +1,4 @@
-// What a driver needs: the same in an agent, in the operator's command and in the simulator.
+// What a coordinator needs. The interface is the same in an agent, in the operator's command and in the simulator.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -28,9 +28,9 @@ class DriverServices {
   // Of this node, or of the command's configuration.
   virtual const model::Settings& settings() = 0;
   virtual std::string cluster_name() { return settings().scope; }
-  // In the record: the member's name, or where the command runs.
+  // The coordinator's name in the record: the member's name, or where the command runs.
   virtual std::string name() = 0;
-  // An agent hears of every change in the store. A command has to look.
+  // An agent is notified of every change in the store. A command has to poll.
   virtual bool is_agent() const = 0;
 
   // Linearizable. kConflict: the cluster has left this store.
@@ -38,7 +38,7 @@ class DriverServices {
   virtual InStore<void> write_ledger(model::Ledger::Kind kind, model::Ledger ledger) = 0;
   virtual InStore<void> write_config(View over, json::object document) = 0;
   virtual InStore<void> replace_initialize(View over, std::string text) = 0;
-  // During a move. The error: why there is none.
+  // The destination during a store move. The error says why there is none.
   virtual model::Result<ports::Store*> next_store() = 0;
 
   virtual Answered call(std::string api_url, Call call) = 0;
@@ -46,7 +46,7 @@ class DriverServices {
   virtual model::Result<std::string> make_password() = 0;
 };
 
-// Implements the reads and writes by a port to the store, as an agent has one.
+// Implements the reads and writes with a ports::Store, which an agent has.
 class ServicesWithStore : public DriverServices {
  public:
   InStore<View> read() override;

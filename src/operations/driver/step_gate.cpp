@@ -27,13 +27,13 @@ StoreSeen as_steps_see(const model::Cluster& cluster) {
 
 }  // namespace
 
-// These steps are never killed: their work is done by the server or the store, and would go on while the next step
+// These steps are never killed: their work is done by the server or the store, and would continue while the next step
 // runs.
 std::string_view duration_of_unending(std::string_view step) {
-  if (step == step::kStop.name) return "as long as PostgreSQL's last checkpoint";
-  if (step == step::kStopForUpgrade.name) return "up to 12 s for logical slots, and PostgreSQL's last checkpoint";
-  if (step == step::kStartAsPrimary.name) return "as long as PostgreSQL's start";
-  if (step == step::kResetStore.name) return "until the store answers";
+  if (step == step::kStop.name) return "as long as PostgreSQL's shutdown checkpoint";
+  if (step == step::kStopForUpgrade.name) return "up to 12 s for logical slots, plus PostgreSQL's shutdown checkpoint";
+  if (step == step::kStartAsPrimary.name) return "as long as PostgreSQL needs to start";
+  if (step == step::kResetStore.name) return "as long as the store needs to respond";
   return step == step::kHold.name || step == step::kRelease.name ? "about a second" : "";
 }
 
@@ -48,8 +48,8 @@ bool StepGate::is_called_off(const View& at_its_start) const {
 std::string StepGate::what_is_waited_for() const {
   const std::string name = text_at(queue_.front()->request, "step");
   const std::string_view duration = duration_of_unending(name);
-  if (duration.empty()) return fmt::format("waiting for the step {} to end", name);
-  return fmt::format("the step {} must not be cut short, and takes {}", name, duration);
+  if (duration.empty()) return fmt::format("waiting for step {} to finish", name);
+  return fmt::format("step {} cannot be interrupted, and takes {}", name, duration);
 }
 
 void StepGate::take_progress(Run& run, const std::string& text) {
@@ -74,17 +74,17 @@ asio::awaitable<Answer> StepGate::begin(json::object body) {
   if (std::string why = host_.why_files_are_closed(); !why.empty() && guard >= Guard::kOnFiles)
     co_return Answer{409, std::move(why)};
   const auto view = co_await store_.read(kForStore);
-  if (!view) co_return Answer{503, "it does not reach the store"};
+  if (!view) co_return Answer{503, "this member cannot reach the store"};
   const bool takes_turn = guard >= Guard::kOfOperation || !text_at(body, "runner").empty();
   const auto run = std::make_shared<Run>(Run{id, std::move(body)});
   if (takes_turn && !is_of_present_driver(*run, **view)) co_return Answer{409, kNotTheDriver};
   if (guard == Guard::kOnData && !host_.is_held())
-    co_return Answer{409, "this member is not held: its data stays as it is"};
+    co_return Answer{409, "this member is not held by an operation, so its data cannot be changed"};
   if (runs_.size() >= kMostRuns) std::erase_if(runs_, [](const auto& one) { return one.second->has_ended; });
-  if (runs_.size() >= kMostRuns) co_return Answer{503, "too many steps are under way"};
+  if (runs_.size() >= kMostRuns) co_return Answer{503, "too many steps are in progress"};
   const auto [known, is_new] = runs_.emplace(id, run);
   if (!is_new) {
-    known->second->request["runner"] = text_at(run->request, "runner");  // of a driver that has taken over
+    known->second->request["runner"] = text_at(run->request, "runner");  // a new coordinator has taken over
   } else if (!takes_turn) {
     asio::co_spawn(executor_, perform(run, *view), agent::EndsTheAgent{});
   } else {
@@ -94,12 +94,12 @@ asio::awaitable<Answer> StepGate::begin(json::object body) {
     else
       run->news["progress"] = what_is_waited_for();
   }
-  // The audit log keeps answers that have a text, so steps that come by the clock stay out of it.
+  // The audit log records replies that have a body, so periodic steps get none.
   co_return Answer{202, guard == Guard::kRoutine || name == step::kWatchImport.name ? "" : name};
 }
 
-// The record is read again when a step's turn has come, and the step dropped if its driver is no longer the present
-// one. Otherwise a step from before the operator's last request could run after those from since.
+// The record is read again when a step's turn comes, and the step is dropped if its coordinator has been replaced.
+// Otherwise a step from before the operator's last request could run after the steps that followed that request.
 asio::awaitable<void> StepGate::work_off_queue() {
   for (; !queue_.empty(); queue_.pop_front()) {
     const auto run = queue_.front();
@@ -108,7 +108,7 @@ asio::awaitable<void> StepGate::work_off_queue() {
     if (view && is_of_present_driver(*run, **view)) {
       co_await perform(run, *view);
     } else {
-      runs_.erase(run->id);  // who still wants it asks again
+      runs_.erase(run->id);  // a coordinator that still needs the step asks again
       end(*run);
     }
   }
@@ -137,17 +137,17 @@ asio::awaitable<void> StepGate::perform(std::shared_ptr<Run> run, View view) {
   end(*run);
 }
 
-// It goes on trying while the store is away, because half of the reset may be done.
+// Retries while the store is unreachable, because the reset may be half done.
 asio::awaitable<json::object> StepGate::reset_store(json::object arguments) {
   const std::string system_id = text_at(arguments, "system_id");
   json::object news;
-  if (!model::SystemId{system_id}.valid()) news["failure"] = "that is no system identifier";
+  if (!model::SystemId{system_id}.valid()) news["failure"] = "invalid system identifier";
   while (news.empty()) {
     const auto done = co_await store_.begin_anew(system_id, kForStore);
     if (done)
       news["result"] = json::object();
     else if (done.error().failure == ports::StoreFailure::kRejected)
-      news["failure"] = "the store was not reset: " + done.error().what;
+      news["failure"] = "could not reset the store: " + done.error().what;
     else
       co_await clock_.sleep_until(clock_.now() + model::Milliseconds(200));
   }
@@ -169,13 +169,13 @@ asio::awaitable<Answer> StepGate::tell_progress(std::string id) {
     const auto run = found->second;
     run->unasked_seconds = 0;
     agent::Alarm alarm(executor_, clock_);
-    // Takes the alarm off the list on any way out, also if the request is cancelled.
+    // Removes the alarm from the list on every exit path, including cancellation of the request.
     const std::shared_ptr<void> leave(nullptr, [&](void*) { std::erase(run->waiters, &alarm); });
     run->waiters.push_back(&alarm);
     co_await alarm.sleep_until(clock_.now() + model::Milliseconds(1'000));
   }
   const auto found = runs_.find(id);
-  if (found == runs_.end()) co_return Answer{404, "this agent runs no such step"};
+  if (found == runs_.end()) co_return Answer{404, "this agent is not running that step"};
   co_return Answer{200, model::write_json(found->second->news)};
 }
 

@@ -1,4 +1,4 @@
-// An agent's side of the steps: it decides whether one may run, runs them in turn, and tells how far they are.
+// An agent's side of the steps: decides whether a step may run, runs steps in order, and reports their progress.
 #pragma once
 
 #include <deque>
@@ -10,27 +10,27 @@
 
 namespace matriarch::operations {
 
-// The member, as the gate needs it.
+// What the gate needs from the member.
 class Host {
  public:
   struct Watch {
     std::function<void(std::string)> on_progress;
-    std::function<bool()> goes_on;  // is asked each second. Once it is false, the step is ended, with its processes
+    std::function<bool()> goes_on;  // polled each second; false kills the step and its processes
   };
   virtual ~Host() = default;
-  // Nothing: there is no such step.
+  // Returns nothing if there is no such step.
   virtual std::optional<Guard> guard_of(std::string_view step) const = 0;
-  // Empty: they are open to the API.
+  // Empty if the API may change this member's files.
   virtual std::string why_files_are_closed() const = 0;
-  // As it was when this agent began.
+  // The state when this agent started.
   virtual bool is_held() const = 0;
-  // `request`: "step" and "arguments"; and from the store "dynamic", "operation" and "store". Returns "result" or
-  // "failure". After a step that holds or releases the member it does not return: the agent ends, the caller finds the
-  // step unknown and asks the next agent, whose answer proves the change.
+  // `request` has "step" and "arguments", and from the store "dynamic", "operation" and "store". Returns "result" or
+  // "failure". After a step that holds or releases the member, this does not return: the agent exits, and the caller
+  // finds the step unknown and asks the next agent, whose reply proves the change.
   virtual boost::asio::awaitable<json::object> run(json::object request, Watch watch) = 0;
 };
 
-// How long a step takes that is never ended halfway. Empty for all others.
+// How long a step takes that cannot be aborted. Empty for all other steps.
 std::string_view duration_of_unending(std::string_view step);
 
 class StepGate {
@@ -41,7 +41,7 @@ class StepGate {
 
   // POST /matriarch/steps. The body of a 202 is empty for a routine step. REQUIRES: access was granted.
   boost::asio::awaitable<Answer> begin(json::object body);
-  // POST /matriarch/steps/progress. It waits a second for the end.
+  // POST /matriarch/steps/progress. Waits up to a second for the step to end.
   boost::asio::awaitable<Answer> tell_progress(std::string id);
   bool is_idle() const;
 
@@ -51,7 +51,7 @@ class StepGate {
     json::object request, news = {};
     bool has_ended = false;
     std::vector<agent::Alarm*> waiters = {};
-    int unasked_seconds = 0;  // counted, for a clock would also run while this agent stands still
+    int unasked_seconds = 0;  // counted, since a clock would also advance while this agent is stalled
   };
   bool is_called_off(const View& at_its_start) const;
   std::string what_is_waited_for() const;
@@ -68,7 +68,7 @@ class StepGate {
   ports::Journal& journal_;
   Host& host_;
   std::map<std::string, std::shared_ptr<Run>> runs_;  // by the caller's id
-  std::deque<std::shared_ptr<Run>> queue_;            // those of an operation; the first one runs
+  std::deque<std::shared_ptr<Run>> queue_;            // an operation's steps; the first one is running
 };
 
 }  // namespace matriarch::operations

@@ -1,5 +1,5 @@
-// Backups: setting them up, taking one, listing them, and a trial restore of the last. BackupRun::purpose decides which
-// phases apply. Each notes its outcome in the store, for `status`.
+// Backups: setup, taking one, listing them, and a restore test of the latest. BackupRun::purpose decides which phases
+// apply. Each phase records its outcome in the store, for `status`.
 #include "checks/backups.hpp"
 #include "checks/words.hpp"
 #include "model/json_fields.hpp"
@@ -30,8 +30,8 @@ bool takes(const Operation& operation) {
   return backup.takes || backup.purpose == BackupPurpose::kTake;
 }
 
-// The members that a backup may load, the best first: asynchronous standbys, synchronous ones, the primary. Those on
-// which a backup has found damage come last, and standbys that do not stream not at all.
+// The members that can take the load of a backup, best first: asynchronous standbys, synchronous standbys, the primary.
+// Members on which a backup has found corruption come last. Standbys that are not streaming are excluded.
 Words members_by_leisure(const Turn& turn) {
   const model::Cluster& cluster = turn.cluster();
   const std::string& primary = turn.operation.primary;
@@ -47,13 +47,13 @@ Words members_by_leisure(const Turn& turn) {
   return names;
 }
 
-// ---- `backup setup`: a repository for a running cluster, or another one ----
+// ---- `backup setup`: add or replace a running cluster's repository ----
 
 bool sets_up(const Operation& operation) {
   return is_for(operation, BackupPurpose::kSetUp);
 }
 
-// Whether `backup setup` was given a repository. If not, the members have a configuration of pgBackRest already.
+// Whether `backup setup` was given a repository. If not, the members already have a pgBackRest configuration.
 bool names_repository(const Operation& operation) {
   return sets_up(operation) && !std::get<BackupRun>(operation.kind).place.empty();
 }
@@ -66,8 +66,8 @@ json::object configuration_with_backups(const Turn& turn, const json::object& sc
   const std::string command = text_at(object_at(object_at(wanted, "postgresql"), "parameters"), "archive_command");
   if (!mentions(command, "pgbackrest") || !mentions(command, stanza))
     throw Failure(
-        "archive_command serves another archive or stanza: take it and restore_command out with `edit-config`, or name "
-        "that --stanza");
+        "archive_command is set up for another archive or stanza. Remove it and restore_command with `edit-config`, or "
+        "name that stanza with --stanza");
   Words reasons;
   const auto limits = settings::limits_of(turn.reports.store, model::neighbours_in(turn.cluster()));
   for (const auto& complaint : settings::refuse_change(before, wanted, limits, turn.reports.lock_commands))
@@ -76,8 +76,8 @@ json::object configuration_with_backups(const Turn& turn, const json::object& sc
   return wanted;
 }
 
-// pgBackRest takes no backup without a primary. A standby cluster gets all else, so that it archives from its first
-// commit on, and needs no restart on that day.
+// pgBackRest cannot take a backup without a primary. A standby cluster gets the rest of the setup, so that after a
+// promotion it archives from its first commit and needs no restart.
 bool only_prepares(const Turn& turn) {
   return sets_up(turn.operation) && model::modes_of(turn.cluster()).standby_cluster;
 }
@@ -85,7 +85,7 @@ bool only_prepares(const Turn& turn) {
 void note_members_for_setup(Turn& turn) {
   if (!only_prepares(turn)) return note_running_members(turn);
   const model::Member* leader = serving_leader(turn.cluster());
-  if (leader == nullptr) throw Failure("this needs a running standby leader: see `status`");
+  if (leader == nullptr) throw Failure("the standby leader must be running: see `status`");
   note_present_members(turn);
   turn.operation.primary = leader->name.text;
 }
@@ -117,16 +117,18 @@ void tell_changes(const Turn& turn, const Options& former, const Options& option
   for (const auto& entry : former) {
     if (!options.contains(entry.key())) dropped.emplace_back(entry.key());
   }
-  if (!dropped.empty()) turn.say(fmt::format("These options are not set any more: {}", fmt::join(dropped, ", ")));
+  if (!dropped.empty()) turn.say(fmt::format("These options are no longer set: {}", fmt::join(dropped, ", ")));
   if (before.empty() || (before == after && backup_of(turn).is_first)) return;
-  turn.say(before == after
-               ? "The repository is encrypted with the same passphrase as before."
-               : fmt::format("The repository {}. The former passphrase stays in a comment of pgBackRest's file.",
-                             after.empty() ? "is not encrypted any more" : "gets another passphrase"));
+  turn.say(
+      before == after
+          ? "The repository is encrypted with the same passphrase as before."
+          : fmt::format(
+                "The repository {}. The previous passphrase is kept in a comment in pgBackRest's configuration file.",
+                after.empty() ? "is no longer encrypted" : "gets a new passphrase"));
 }
 
 Rows make_options() {
-  constexpr Whom kWhoHasNewestFile{"who has the newest file",
+  constexpr Whom kWhoHasNewestFile{"a member with the newest pgBackRest configuration",
                                    [](const Turn& turn) { return present(turn, {backup_of(turn).newest_file}); }};
   const auto guard_former = [](Turn& turn) {
     if (turn.operation.unwritten.file_has_secrets) keep_keys_off_the_network(turn, {backup_of(turn).newest_file});
@@ -156,19 +158,22 @@ ToolOrder new_file(const Turn& turn) {
 void refuse_drill_in_real_repository(Turn& turn) {
   if (backup_of(turn).has_backups &&
       object_at(object_at(turn.configuration(), "matriarch"), "backup").contains("drill_of"))
-    throw Failure("this cluster is a drill, and that repository has the real one: choose another place or --stanza");
+    throw Failure(
+        "this cluster is a recovery drill, and that repository holds the original cluster's backups. Choose another "
+        "repository or --stanza");
 }
 
-// Nothing but the repository has changed until every member has passed.
+// Only the repository is changed until every member has passed the test.
 Rows prepare_repository() {
   const auto is_named = [](const Turn& turn) { return names_repository(turn.operation); };
   const auto advise = [](Turn&, const std::string& failure) {
-    throw Failure(failure + "\nAll members must reach the same repository: a path has to be a shared mount");
+    throw Failure(failure +
+                  "\nAll members must be able to reach the same repository, so a path must be a shared mount");
   };
   const auto revision = [](const Turn& turn) {
     return Texts{{"revision", std::to_string(backup_of(turn).revision + 1)}};
   };
-  // Members that join later get the file without the operator.
+  // Stored so that members that join later can get the configuration file without the operator.
   const auto allowance = [](const Turn&) { return Texts{{"plain_http", "allowed"}}; };
   const auto is_allowed = [](const Turn& turn) { return backup_of(turn).allow_plain_http; };
   return {act("members", note_members_for_setup),
@@ -192,11 +197,11 @@ Rows restart_for_archiving() {
                                [](const auto& one) { return one.second.data.contains("pending_restart"); });
   };
   return {await("await-pending-restart", all_want_it, std::chrono::seconds(15)),
-          order("rolling-restart", "another operation",
+          order("rolling-restart", "a nested operation",
                 [](const Turn&) { return Delegate{std::make_shared<Operation>(RollingRestart())}; })};
 }
 
-// The default retention is only for a new repository: it must not expire backups that somebody has decided to keep.
+// The default retention applies only to a new repository: it must not expire backups that the user has chosen to keep.
 Order write_schedule(const Turn& turn) {
   const BackupRun& backup = backup_of(turn);
   json::object schedule{{"every", "1d"}, {"full_every", "7d"}, {"verify_every", "7d"}};
@@ -216,7 +221,7 @@ Rows begin_schedule() {
       .when(lacks_schedule);
 }
 
-// ---- whether to take one, and from whom ----
+// ---- whether to take a backup, and from which member ----
 
 void choose_type(Turn& turn) {
   BackupRun& backup = backup_of(turn);
@@ -227,7 +232,7 @@ void choose_type(Turn& turn) {
   backup.takes = backup.purpose == BackupPurpose::kTakeIfDue ? checks::backup_is_due(ledger, settings, turn.reports.now)
                  : backup.purpose == BackupPurpose::kSetUp   ? found.at("last_at").empty() || !found.at("gap").empty()
                                                              : true;
-  // Differential and incremental backups build on the newest full one, so that must be sound.
+  // Differential and incremental backups build on the newest full backup, so that one must be usable.
   if (found.at("last_full_at").empty() || backup.purpose == BackupPurpose::kSetUp) backup.type = "full";
   if (backup.type == "incr" && !found.at("flaw").empty()) backup.type = "diff";
   if (backup.type.empty())
@@ -240,13 +245,15 @@ void choose_sources(Turn& turn) {
   const std::string& primary = turn.operation.primary;
   const bool is_ours = turn.result(step::kDescribeBackupTool).is_ours;
   if (!is_ours && !backup.member.empty() && backup.member != primary)
-    throw Failure("--member: with your own configuration of pgBackRest, that says which member is read");
+    throw Failure(
+        "--member cannot be used with your own pgBackRest configuration, which determines the member that is backed "
+        "up");
   backup.sources = !backup.member.empty() ? Words{backup.member} : is_ours ? members_by_leisure(turn) : Words{primary};
-  if (backup.sources.empty()) throw Failure("this needs a running primary: see `status`");
+  if (backup.sources.empty()) throw Failure("the primary must be running: see `status`");
 }
 
 TakeOrder take_order(const Turn& turn) {
-  // Nothing expires while another operation is under way: standbys may still need the backup that a restore has used,
+  // Nothing expires while another operation is in progress: standbys may still need the backup that a restore has used,
   // and the operator may want another target.
   TakeOrder order{.type = backup_of(turn).type,
                   .expires = !turn.cluster().operation.document.contains("members"),
@@ -265,13 +272,13 @@ Rows survey() {
           ask(step::kDescribeBackupTool, kThePrimary).then(choose_sources).when([](const Turn& turn) {
             return takes(turn.operation);
           }),
-          // So that nobody takes the repository over from these members, although they have taken no backup yet.
+          // Keeps another cluster from taking over the repository, even though these members have taken no backup yet.
           ask(step::kNoteMembers, kThePrimary, take_order)
               .when(is_quiet_setup)
-              .or_warn("until the next backup, the repository does not tell who writes to it: ")};
+              .or_warn("until the next backup, the repository does not record which members write to it: ")};
 }
 
-// ---- taking it ----
+// ---- taking the backup ----
 
 const std::string& source_of(const Turn& turn) {
   return backup_of(turn).sources.at(0);
@@ -281,12 +288,12 @@ bool is_from_standby(const Turn& turn) {
   return source_of(turn) != turn.operation.primary;
 }
 
-constexpr Whom kTheSource{"the standby that is read", [](const Turn& turn) { return Words{source_of(turn)}; }};
+constexpr Whom kTheSource{"the standby that is backed up", [](const Turn& turn) { return Words{source_of(turn)}; }};
 
 void announce(Turn& turn) {
   BackupRun& backup = backup_of(turn);
   if (!backup.mishap.empty())
-    turn.say(fmt::format("{}\ntaking it from {} instead", std::exchange(backup.mishap, {}), source_of(turn)));
+    turn.say(fmt::format("{}\ntaking the backup from {} instead", std::exchange(backup.mishap, {}), source_of(turn)));
   backup.lent.clear();
   backup.taken = {};
   turn.operation.doing = fmt::format("taking a {} backup from {}", backup.type, source_of(turn));
@@ -301,7 +308,8 @@ void note_mishap(Turn& turn, const std::string& failure) {
   backup_of(turn).mishap = fit_for_record(failure);
 }
 
-// Whether this backup changes what is known of the source's damage. Only a full one reads every page, and can clear it.
+// Whether this backup changes what is known about corruption on the source. Only a full backup reads every page, and
+// can clear the finding.
 bool tells_of_damage(const Turn& turn) {
   return backup_of(turn).taken.has_damaged_pages || backup_of(turn).taken.type == "full";
 }
@@ -317,17 +325,17 @@ void try_next_source(Turn& turn) {
   const std::string source = source_of(turn);
   std::erase(backup.sources, source);
   if (!taken.unexpired.empty())
-    return note_mishap(
-        turn, fmt::format("the backup {} is good, but older ones have not expired: {}", taken.label, taken.unexpired));
-  // What fails with one standby is apt to fail with all.
+    return note_mishap(turn, fmt::format("backup {} succeeded, but older backups could not be expired: {}", taken.label,
+                                         taken.unexpired));
+  // What fails on one standby is likely to fail on all of them.
   if (!backup.mishap.empty())
     std::erase_if(backup.sources, [&](const std::string& name) { return name != turn.operation.primary; });
   if (taken.has_damaged_pages) {
     backup.mishap = fmt::format(
-        "{0} has pages with wrong checksums, so the backup {1} does not count. Which: pgbackrest info --stanza={2} "
+        "{0} has pages with invalid checksums, so backup {1} is not usable. To list them: pgbackrest info --stanza={2} "
         "--set={1}",
         source, taken.label, turn.dynamic().backup.stanza);
-    backup.type = taken.type == "full" ? "full" : "diff";  // the next must not build on it
+    backup.type = taken.type == "full" ? "full" : "diff";  // the next backup must not build on this one
   }
   if (!backup.mishap.empty() && !backup.sources.empty()) turn.repeat_phase();
 }
@@ -368,44 +376,44 @@ Rows judge() {
             fail_by_mishap(turn);
             const Texts found = summary_of(turn.operation.unwritten.survey);
             if (!found.at("gap").empty())
-              throw Failure("the backup has ended, but the archive lacks " + found.at("gap"));
-            turn.say("the backup has ended at " + checks::with_plain_times(found.at("last_at")));
+              throw Failure("the backup completed, but the WAL archive is missing " + found.at("gap"));
+            turn.say("the backup completed at " + checks::with_plain_times(found.at("last_at")));
           })};
 }
 
-// ---- room ----
+// ---- expiry ----
 
 Rows expire() {
   const auto require_quiet = [](Turn& turn) {
     note_running_members(turn);
     if (turn.cluster().operation.document.contains("members"))
-      throw Failure("an operation is under way, which may need those backups: see `operation`");
+      throw Failure("an operation is in progress and may need these backups: see `operation`");
   };
   return {act("no-operation", require_quiet), ask(step::kExpireBackups, kThePrimary, [](const Turn& turn) {
             return ExpireOrder{backup_of(turn).oldest_kept};
           })};
 }
 
-// ---- its trial ----
+// ---- the restore test ----
 
 void choose_host(Turn& turn) {
   std::string& member = backup_of(turn).member;
   const Words by_leisure = members_by_leisure(turn);
   if (member.empty()) member = by_leisure.empty() ? turn.operation.all().front() : by_leisure.front();
   require_member(turn, member);
-  turn.say(fmt::format("restoring the last backup on {}, with all WAL since", member));
+  turn.say(fmt::format("restoring the latest backup on {}, and replaying all later WAL", member));
 }
 
-// The plan of a trial ends where the archive does, so a gap there would go unnoticed.
+// A restore test's plan ends where the archive ends, so a gap in the archive would go unnoticed.
 void require_whole_archive(Turn& turn) {
   if (const std::string gap = summary_of(turn.operation.unwritten.survey).at("gap"); !gap.empty())
-    throw Failure("the archive lacks " + gap);
+    throw Failure("the WAL archive is missing " + gap);
 }
 
 Rows verify() {
   const auto tell_success = [](Turn& turn) {
     turn.say(turn.result(step::kVerifyBackup).backup +
-             " is good: it recovers to the end of the archive, and every row was read");
+             " passed the restore test: recovery reached the end of the WAL archive, and every row was read");
   };
   const auto news = [](const Turn& turn) {
     return Texts{{"verify_failure", backup_of(turn).mishap}, {"verified_at", turn.now_in_seconds()}};
@@ -427,26 +435,27 @@ std::vector<Stage> stages() {
     return std::get<BackupRun>(operation.kind).needs_restart;
   };
   const auto turn_archiving_on = [](const Turn& turn) { return WriteConfig{configuration_with_backups(turn)}; };
-  return {{Way::kCheck, Phase::kCheck, "see that the cluster can archive there", check(), sets_up},
-          {kOn, Phase::kPrepare, "try the repository on every member, and write pgBackRest's file",
+  return {{Way::kCheck, Phase::kCheck, "check that the cluster can archive to the repository", check(), sets_up},
+          {kOn, Phase::kPrepare, "test the repository on every member, and write the pgBackRest configuration",
            prepare_repository(), sets_up, true, names_repository},
-          {kOn, Phase::kConfigure, "turn archiving on", order("configure", "the store", turn_archiving_on), sets_up},
-          {kOn, Phase::kRoll, "restart every member for that", restart_for_archiving(), needs_restart},
-          {kOn, Phase::kClean, "remove the older backups, and their WAL", expire(), expires},
-          {kOn, Phase::kSurvey, "look at the repository", survey().when(std::not_fn(only_prepares)), nullptr, true},
+          {kOn, Phase::kConfigure, "enable WAL archiving", order("configure", "the store", turn_archiving_on), sets_up},
+          {kOn, Phase::kRoll, "restart every member to enable archive_mode", restart_for_archiving(), needs_restart},
+          {kOn, Phase::kClean, "remove the older backups and their WAL", expire(), expires},
+          {kOn, Phase::kSurvey, "inspect the repository", survey().when(std::not_fn(only_prepares)), nullptr, true},
           {kOn, Phase::kBackup, "take the backup, from a standby where possible", take(), takes},
-          {kOn, Phase::kJudge, "see that it leads to the present", judge(), takes, true},
-          {kOn, Phase::kSchedule, "begin a schedule", begin_schedule(), names_repository},
-          {kOn, Phase::kVerify, "restore the last backup, and read every row", verify(), verifies, true}};
+          {kOn, Phase::kJudge, "check that the WAL archive is complete since the backup", judge(), takes, true},
+          {kOn, Phase::kSchedule, "set up the backup schedule", begin_schedule(), names_repository},
+          {kOn, Phase::kVerify, "restore the latest backup, and read every row", verify(), verifies, true}};
 }
 
 void conclude(Turn& turn) {
   if (!sets_up(turn.operation)) return;
   if (only_prepares(turn))
-    return turn.say("Backups are prepared. This site archives, and takes its first one, as soon as it has the primary");
+    return turn.say(
+        "Backups are prepared. This site starts archiving WAL and takes its first backup when it is promoted");
   turn.say(turn.dynamic().backup.every.count() > 0
-               ? "Backups are set up. `show-config` has their schedule, under matriarch.backup"
-               : "Backups are set up. For a schedule, set matriarch.backup.every");
+               ? "Backups are set up. `show-config` shows the schedule, under matriarch.backup"
+               : "Backups are set up. To schedule them, set matriarch.backup.every");
 }
 
 }  // namespace

@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A member that does not answer holds the operation up here, while the cluster still serves.
+// An unreachable member blocks the operation here, while the cluster is still online.
 Rows see_that_all_answer() {
   return ask(step::kAnswer, kEverybody);
 }
@@ -31,20 +31,20 @@ void require_same_primary(Turn& turn) {
   const model::Cluster& cluster = turn.cluster();
   const bool another_leads = cluster.leader && cluster.leader->name.text != turn.operation.primary;
   if (another_leads && (!turn.operation.without_primary || serving_primary(cluster) != nullptr))
-    throw Failure("the primary has changed since this was planned");
-  if (!is_paused(turn)) throw Failure("somebody has ended the pause");
+    throw Failure("the primary has changed since the operation was planned");
+  if (!is_paused(turn)) throw Failure("the cluster was resumed while the operation needed it to be paused");
 }
 
 // Fails if a member has run as a primary since the stop: the operator may have started one between two rows.
 void require_no_newer_data(Turn& turn) {
   const Operation& operation = turn.operation;
-  if (!operation.checkpoint.known()) return;  // it had no primary
+  if (!operation.checkpoint.known()) return;  // the cluster had no primary
   for (const auto& [name, stopped] : turn.results(step::kStop)) {
     const bool has_led = name == operation.primary
                              ? stopped.checkpoint != operation.checkpoint || stopped.state != "shut down"
                              : stopped.checkpoint > operation.checkpoint || stopped.state == "shut down" ||
                                    stopped.state == "in production";
-    if (has_led) throw Failure(name + " has run since the servers were stopped, and may have newer commits");
+    if (has_led) throw Failure(name + " has been started since the servers were stopped, and may have newer commits");
   }
 }
 
@@ -52,28 +52,28 @@ void await_primary(Turn& turn, const Words& released) {
   Operation& operation = turn.operation;
   if (const model::Member* leader = serving_primary(turn.cluster())) {
     if (!operation.members.contains(leader->name.text))
-      throw NeedsOperator(leader->name.text + " leads, and has no part in this operation: stop it");
+      throw NeedsOperator(leader->name.text + " is the primary, but is not part of this operation: stop it");
     return;
   }
   operation.missing.clear();
   for (const std::string& name : turn.reports.waited > 5s ? released : Words()) {
     if (turn.member(name) == nullptr) operation.missing.push_back(name);
   }
-  operation.stopped = !operation.missing.empty() ? operation.missing.front() + " does not answer, and no primary serves"
-                      : turn.reports.waited > 2min
-                          ? "no primary serves after two minutes: `why` tells what it waits for"
-                          : "";
+  operation.stopped =
+      !operation.missing.empty()   ? operation.missing.front() + " is unreachable, and there is no running primary"
+      : turn.reports.waited > 2min ? "there is no running primary after two minutes: run `why` for the reason"
+                                   : "";
   turn.look_again();
 }
 
-// Waits until the leader's API says that it serves. The leader key alone may still be that of before the stop.
+// Waits until the leader's API reports a running primary. The leader key alone may be left over from before the stop.
 Rows await_lease() {
   const auto ask_leader = [](const Turn& turn) {
     Calls calls;
     for (const std::string& leader : whoever_leads(turn)) calls[leader] = {.method = "GET", .endpoint = "primary"};
     return calls;
   };
-  return call("await-lease", "whoever leads", ask_leader).then([](Turn& turn) {
+  return call("await-lease", "the current primary", ask_leader).then([](Turn& turn) {
     const bool serves =
         std::ranges::any_of(turn.reports.by_member, [](const auto& one) { return one.second.status == 200; });
     if (!serves && turn.reports.waited < 2min) turn.look_again(50ms);
@@ -121,16 +121,15 @@ Rows require_everybody() {
   return look_at_members().then([](Turn& turn) {
     const model::DynamicSettings dynamic = turn.dynamic();
     if (dynamic.pause || !dynamic.maintenance.empty())
-      throw Failure("the cluster is paused, or a member is in maintenance: end that first");
+      throw Failure("the cluster is paused, or a member is in maintenance: end the pause or maintenance first");
     if (const auto lost = checks::lost_members(turn.cluster(), std::nullopt); !lost.empty())
-      throw Failure(
-          fmt::format("{0} is lost, and could return with the data of before: start it, or run `member remove {0}`",
-                      lost.front().name));
+      throw Failure(fmt::format("{0} is down, and could return with the old data: start it, or run `member remove {0}`",
+                                lost.front().name));
     if (turn.operation.without_primary) return;
     for (const checks::MemberFacts& member : members_seen(turn)) {
       if (!turn.operation.members.contains(member.name) ||
           (member.name != turn.operation.primary && !member.follows_as_meant()))
-        throw Failure(member.name + " does not stream, and every member is needed: see `status`");
+        throw Failure(member.name + " is not streaming, and this operation needs every member: see `status`");
     }
   });
 }
@@ -146,7 +145,7 @@ Rows forbid_failover() {
   };
   return {downtime::see_that_all_answer(), patch_configuration("pause", pause),
           await("await-pause", downtime::all_know_of_pause, std::chrono::minutes(1),
-                [](Turn&) { throw Failure("not every member has heard of the pause"); }),
+                [](Turn&) { throw Failure("not every member has acknowledged the pause"); }),
           downtime::see_that_all_answer()};
 }
 
@@ -157,7 +156,7 @@ StopOrder stop_order(const Turn& turn) {
 void note_stop(Turn& turn, const Stopped& stopped) {
   if (turn.operation.without_primary) return;  // the servers may be in any state
   if (stopped.state != "shut down")
-    throw Failure(fmt::format("{} has not stopped cleanly as the primary, and its log tells why: {}",
+    throw Failure(fmt::format("{} did not shut down cleanly as the primary (cluster state: {}): see its log",
                               turn.operation.primary, stopped.state));
   turn.operation.checkpoint = stopped.checkpoint;
 }
@@ -170,7 +169,7 @@ Rows stop_servers(Rows stop_primary) {
           ask(step::kStop, kTheStandbys, after_checkpoint)};
 }
 
-// The leader key has to go first: a held agent could not give it back, and the next primary would wait for a ttl.
+// The leader key must be released first: a held agent cannot release it, and the next primary would wait for a ttl.
 Rows hold_members() {
   return {await("await-no-leader", downtime::is_unled, std::chrono::seconds(5)), ask(step::kHold, kEverybody)};
 }
@@ -183,11 +182,13 @@ Rows keep_promoted_data(Whom whom) {
   const auto tell = [](Turn& turn) {
     for (const auto& [name, data] : turn.results(step::kKeepPromotedData)) {
       if (data.kept_in.empty()) continue;
-      turn.warn(fmt::format("{} was promoted by hand while it was held. What it has committed is only in {}.{}", name,
-                            data.kept_in, turn.operation.way == Way::kBack ? " Give it new data with `reinit`." : ""));
+      turn.warn(fmt::format("{} was promoted manually while it was held. The commits made on it exist only in {}.{}",
+                            name, data.kept_in,
+                            turn.operation.way == Way::kBack ? " Reinitialize it with `reinit`." : ""));
     }
   };
-  // Without a primary to follow this is not needed: then all members keep their data anyway, or one of them is to lead.
+  // Not needed without a primary to follow: then all members keep their data anyway, or one of them becomes the
+  // primary.
   const auto follows_primary = [](const Turn& turn) {
     return !turn.operation.without_primary && (turn.operation.way != Way::kBack || has_primary(turn.operation));
   };
@@ -214,7 +215,8 @@ Rows end_pause() {
 Rows allow_failover() {
   return patch_configuration("end-pause", [](const Turn& turn) {
     json::object own{{"pause", nullptr}};
-    // Standbys wait for a primary that was lost in a pause, as it may still run. This one was seen to stop.
+    // Standbys wait for a primary that disappeared during a pause, as it may still be running. This one was seen to
+    // stop.
     if (turn.operation.checkpoint.known() && !has_primary(turn.operation)) own["paused_primary"] = nullptr;
     return json::object{{"pause", nullptr}, {"matriarch", own}};
   });
@@ -227,8 +229,8 @@ Rows start_primary_in_pause() {
   return {ask(step::kStartAsPrimary, kThePrimary).then([](Turn& turn) {
             turn.operation.starts_in_pause = turn.result(step::kStartAsPrimary).runs;
           }),
-          // It must take the leader key while the pause lasts, for only in a pause does its guardian tolerate a primary
-          // without that. If it is too slow, it starts anew as a standby.
+          // The member must take the leader key before the pause ends, since its guardian tolerates a primary without
+          // the key only during a pause. If it is too slow, it is restarted as a standby.
           Rows{ask(step::kRelease, kThePrimary), await("await-lock", leads, std::chrono::seconds(30))}.when(
               [](const Turn& turn) { return turn.operation.starts_in_pause; })};
 }
@@ -260,7 +262,7 @@ Rows await_streaming(Whom whom) {
     for (const std::string& name : whom.pick(turn)) {
       if (!has(turn.operation.unstarted, name)) turn.operation.unstarted.push_back(name);
     }
-    turn.say("Not every standby streams yet. Their agents go on, and `status` shows how far they are.");
+    turn.say("Not every standby is streaming yet. Their agents keep trying, and `status` shows their progress.");
   });
 }
 
@@ -269,14 +271,14 @@ Rows release_to_follow(Whom whom) {
 }
 
 Stage prepare_late_members(Way way, Rows rows) {
-  return {way, Phase::kPrepareLate, "prepare the data of the members that were silent", std::move(rows),
+  return {way, Phase::kPrepareLate, "prepare the data of the members that were unreachable", std::move(rows),
           downtime::has_late_members};
 }
 
 Stage late_members(Way way) {
   return {.way = way,
           .phase = Phase::kLate,
-          .says = "bring in the members that were silent",
+          .says = "start the members that were unreachable",
           .rows = {ask(step::kRelease, kTheLate), await_streaming(kTheLate),
                    act("none-is-late", [](Turn& turn) { turn.operation.late.clear(); })},
           .applies = downtime::has_late_members};
@@ -288,8 +290,8 @@ Rows take_first_backup() {
     backup.type = "full";
     return Delegate{std::make_shared<Operation>(backup)};
   };
-  return order("backup", "another operation", full_backup)
-      .or_warn("no backup was taken, run `backup now` when this is mended: ");
+  return order("backup", "a nested operation", full_backup)
+      .or_warn("no backup was taken. Fix this error, then run `backup now`: ");
 }
 
 void go_back_for(Turn& turn, const std::string& failure) {

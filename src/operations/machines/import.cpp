@@ -27,7 +27,8 @@ constexpr model::Milliseconds kBeforeAnotherTry = 3s, kBetweenLooks = 5s;
 constexpr int kMostFailures = 5, kMostCuts = 3;
 constexpr std::size_t kMostDifferences = 20;
 constexpr const char* kWithoutSynchronousMode =
-    "a failover here could lose rows: {matriarch} edit-config -s synchronous_mode=true";
+    "a failover of this cluster could lose rows. Enable synchronous mode: {matriarch} edit-config -s "
+    "synchronous_mode=true";
 
 template <Task kTask>
 bool has_task(const Operation& operation) {
@@ -71,11 +72,12 @@ void require_fit_cluster(Turn& turn) {
   note_running_members(turn);
   const model::DynamicSettings dynamic = turn.dynamic();
   Words& obstacles = turn.as<Import>().obstacles;
-  if (dynamic.standby_cluster) throw Failure("this is a standby cluster. Import into a new one");
-  if (dynamic.pause) obstacles.emplace_back("this cluster is paused: {matriarch} resume");
+  if (dynamic.standby_cluster) throw Failure("this is a standby cluster. Import into a new cluster instead");
+  if (dynamic.pause) obstacles.emplace_back("this cluster is paused. Resume it: {matriarch} resume");
   if (!dynamic.synchronous()) obstacles.emplace_back(kWithoutSynchronousMode);
   if (!dynamic.use_slots)
-    obstacles.emplace_back("the way back needs slots: {matriarch} edit-config -s postgresql.use_slots=true");
+    obstacles.emplace_back(
+        "a rollback needs replication slots. Enable them: {matriarch} edit-config -s postgresql.use_slots=true");
 }
 
 void say_list(Turn& turn, const std::string& title, const Words& lines) {
@@ -88,10 +90,10 @@ void take_findings(Turn& turn) {
   static_cast<ImportPlan&>(import) = found.plan;
   std::ranges::copy(found.obstacles, std::back_inserter(import.obstacles));
   Words& lines = turn.operation.unwritten.lines;
-  lines.push_back(
-      fmt::format("From PostgreSQL {}: {}", import.source_version / 10000, fmt::join(import.databases, ", ")));
-  say_list(turn, "This will be done to the source:", found.changes);
-  say_list(turn, "This will not come along:", found.losses);
+  lines.push_back(fmt::format("Databases to import from PostgreSQL {}: {}", import.source_version / 10000,
+                              fmt::join(import.databases, ", ")));
+  say_list(turn, "These changes will be made on the source:", found.changes);
+  say_list(turn, "The following will not be imported:", found.losses);
   std::ranges::copy(found.notes, std::back_inserter(lines));
 }
 
@@ -104,12 +106,12 @@ void refuse_for_obstacles(Turn& turn) {
     for (const std::string& line : lacks.lines) obstacles.push_back(fmt::format("{}: {}", name, line));
   }
   if (!obstacles.empty()) {
-    const std::string all = fmt::format("this is in the way:\n  - {}", fmt::join(obstacles, "\n  - "));
+    const std::string all = fmt::format("the import cannot start:\n  - {}", fmt::join(obstacles, "\n  - "));
     if (fit_for_record(all) == all) throw Failure(all);
-    say_list(turn, "This is in the way:", obstacles);
-    throw Failure("what is listed above is in the way");
+    say_list(turn, "These problems block the import:", obstacles);
+    throw Failure("the import cannot start because of the problems listed above");
   }
-  // Whoever leads does the work from here on, so no member is waited for.
+  // From here on, the current primary does the work, so the operation waits for no particular member.
   turn.operation.members.clear();
   turn.operation.primary.clear();
 }
@@ -151,14 +153,14 @@ Rows ask_leader_and_warn(Step<ImportOrder, Remarks> step) {
   });
 }
 
-// ---- following ----
+// ---- replication ----
 
 template <bool kAreWanted>
 json::object slots_of_import(const Turn& turn) {
   return slots_patch(turn.as<Import>(), turn.configuration(), kAreWanted);
 }
 
-// So that `status` does not take it amiss that the source's PgBouncers lead to the source.
+// Keeps `status` from warning that the source's PgBouncers point at the source.
 json::object route_of_import(const Turn& turn) {
   const auto& import = turn.as<Import>();
   const bool is_closed =
@@ -189,7 +191,7 @@ Rows change_list_of_poolers(Step<ImportOrder> step) {
       is_from_cluster);
 }
 
-// The leader has made them, and no standby says that it lacks a copy.
+// The leader has created the slots, and no standby reports that it lacks a copy.
 bool are_slots_kept(const Turn& turn) {
   const auto& published = turn.cluster().status.slots;
   for (std::size_t i = 0; i < turn.as<Import>().databases.size(); ++i) {
@@ -209,9 +211,10 @@ void make_offers(Turn& turn) {
   offers.clear();
   if (import.open == Side::kSource) offers["import cut"] = "moves the applications to this cluster";
   if (!import.was_cut) offers["import back"] = "abandons the import";
-  if (import.open == Side::kTarget && import.has_way_back) offers["import back"] = "moves them back to the source";
+  if (import.open == Side::kTarget && import.has_way_back)
+    offers["import back"] = "moves the applications back to the source";
   if (import.was_cut)
-    offers["import finish"] = fmt::format("ends the import, and {} stays open", title_of(import.open));
+    offers["import finish"] = fmt::format("ends the import, and {} stays writable", title_of(import.open));
 }
 
 void note_replication(Turn& turn) {
@@ -221,21 +224,21 @@ void note_replication(Turn& turn) {
   import.stalled = fit_for_record(seen.trouble);
   if (!seen.strayed.empty())
     import.strays =
-        fmt::format("somebody has written to {} on {}, which is closed", joined(seen.strayed, ", "), closed);
-  std::string& doing = turn.operation.doing = fmt::format("{} is open", title_of(import.open));
+        fmt::format("there were writes to {} on {}, which is the inactive side", joined(seen.strayed, ", "), closed);
+  std::string& doing = turn.operation.doing = fmt::format("{} is writable", title_of(import.open));
   if (!seen.trouble.empty()) return;
   if (import.open == Side::kTarget && !import.has_way_back)
-    doing += ", and there is no way back";
+    doing += ", and rollback is disabled";
   else
-    doing += fmt::format(", and {} follows, {} behind", closed, checks::bytes_text(seen.behind));
+    doing += fmt::format(", and {} is replicating, {} behind", closed, checks::bytes_text(seen.behind));
   if (seen.new_tables > 0)
-    doing += fmt::format(", without the new tables ({}), which the next cut copies", seen.new_tables);
-  doing += fmt::format("; the source keeps {} of WAL for that", checks::bytes_text(seen.kept_wal));
+    doing += fmt::format(", except for new tables ({}), which the next cutover copies", seen.new_tables);
+  doing += fmt::format("; the source retains {} of WAL for the import", checks::bytes_text(seen.kept_wal));
 }
 
 void note_stall(Turn& turn, const std::string& failure) {
   turn.as<Import>().stalled = fit_for_record(first_line(failure));
-  turn.operation.doing = fmt::format("{} is open", title_of(turn.as<Import>().open));
+  turn.operation.doing = fmt::format("{} is writable", title_of(turn.as<Import>().open));
 }
 
 Rows turn_replication() {
@@ -253,7 +256,7 @@ Rows follow() {
           act("again", [](Turn& turn) { turn.repeat_phase(); })};
 }
 
-// ---- the cut ----
+// ---- the cutover ----
 
 void refuse_cut(Turn& turn, const std::string& why) {
   turn.as<Import>().no_cut = fit_for_record(why);
@@ -270,23 +273,24 @@ void take_comparison(Turn& turn) {
   import.proof = comparison.proof;
   if (comparison.differences.size() > kMostDifferences) {
     comparison.differences.resize(kMostDifferences);
-    comparison.differences.emplace_back("There are more.");
+    comparison.differences.emplace_back("Further differences are not shown.");
   }
   if (!comparison.differences.empty()) return refuse_cut(turn, joined(comparison.differences, "\n"));
   import.strays.clear();
   import.copy_anew.clear();
   turn.say(comparison.summary);
   if (import.open == Side::kTarget && !import.is_superuser)
-    turn.say("The source has its own passwords. Any that you have changed here, change there too.");
+    turn.say(
+        "Passwords are not copied back to the source. If you have changed any here, change them on the source too.");
 }
 
 void require_same_clients(Turn& turn) {
-  std::map<std::string, Words> members;  // by the difference
+  std::map<std::string, Words> members;  // by difference
   for (const auto& [name, differences] : turn.results(step::kCompareHba)) {
     for (const std::string& line : differences.lines) members[line].push_back(name);
   }
   if (members.empty()) return;
-  std::string text = "pg_hba differs. Change it on either side, or add --keep-hba:";
+  std::string text = "pg_hba differs between the two sides. Change it on either side, or add --keep-hba:";
   for (const auto& [line, names] : members | std::views::take(kMostDifferences))
     text += fmt::format("\n  {}: {}", joined(names, ", "), line);
   refuse_cut(turn, text);
@@ -302,8 +306,8 @@ void require_proof(Turn& turn) {
   if (!turn.result(step::kCloseSide).is_void) return;
   turn.as<Import>().proof.clear();
   throw Failure(
-      "the comparison holds no more: a definition has changed, a server was started anew or replaced, or "
-      "somebody has written on the closed side");
+      "the comparison is no longer valid: a definition has changed, a server was restarted or replaced, or there were "
+      "writes on the inactive side");
 }
 
 Rows tell_poolers(PoolerOrder (*order)(const Turn&)) {
@@ -316,7 +320,7 @@ bool moves_clients(const Turn& turn) {
 
 void call_off(Turn& turn, const std::string& failure) {
   turn.as<Import>().no_cut = fit_for_record(failure);
-  turn.say("The cut is called off: " + first_line(failure));
+  turn.say("The cutover was cancelled: " + first_line(failure));
   begin(turn, Task::kCallOff);
 }
 
@@ -326,7 +330,8 @@ ImportOrder order_for_other_side(const Turn& turn) {
   return order;
 }
 
-// Until this entry is in the record, a failure opens the side that was open. From then on only the other one opens.
+// Until this change is in the record, a failure reopens the side that was writable. Afterwards, only the other side can
+// be opened.
 void enter_cut(Turn& turn) {
   auto& import = turn.as<Import>();
   import.open = other(import.open);
@@ -347,20 +352,20 @@ Rows close_open_side() {
       .otherwise(call_off);
 }
 
-// Both sides may be closed, so there is nothing to do but to try again.
+// Both sides may be blocked, so the only option is to retry.
 void insist(Turn& turn, const std::string& failure) {
   const std::string doing =
-      fmt::format("trying again to open {}: {}", title_of(turn.as<Import>().open), first_line(failure));
+      fmt::format("trying again to make {} writable: {}", title_of(turn.as<Import>().open), first_line(failure));
   if (std::exchange(turn.operation.doing, doing) != doing) turn.say(doing);
-  turn.as<Import>().shut = fit_for_record("both sides are closed; " + doing);
+  turn.as<Import>().shut = fit_for_record("both sides reject applications; " + doing);
   turn.look_again(200ms);
 }
 
 void note_open_side(Turn& turn) {
   auto& import = turn.as<Import>();
   import.shut.clear();
-  const char* what = import.task == Task::kCallOff ? "a cut was called off" : "a cut was made";
-  turn.operation.unwritten.events.push_back(fmt::format("{}, and {} is open", what, title_of(import.open)));
+  const char* what = import.task == Task::kCallOff ? "a cutover was cancelled" : "a cutover was completed";
+  turn.operation.unwritten.events.push_back(fmt::format("{}, and {} is writable", what, title_of(import.open)));
 }
 
 Rows let_clients_go() {
@@ -371,7 +376,7 @@ Rows open_side() {
   return {ask_leader(step::kOpenSide).then(note_open_side).otherwise(insist), let_clients_go()};
 }
 
-// A command that has failed would fail again, and each try costs the clients a pause.
+// A --move-clients command that has failed would fail again, and each attempt pauses the clients.
 void end_call_off(Turn& turn) {
   auto& import = turn.as<Import>();
   const bool tries_again = !std::exchange(import.may_have_moved, false) && ++import.cuts_tried < kMostCuts;
@@ -384,9 +389,10 @@ void tell_how_to_open(Turn& turn) {
   const auto& import = turn.as<Import>();
   const Words grants = turn.result(step::kLeaveSides).lines;
   if (grants.empty() || (turn.operation.goes_back() && !import.without_source)) return;
-  turn.say(fmt::format("The databases on {} stay closed, with their data. This would open them:\n  {}",
-                       title_of(import.without_source ? Side::kTarget : other(import.open)),
-                       fmt::join(grants, "\n  ")));
+  turn.say(
+      fmt::format("The databases on {} keep their data, and continue to reject applications. To allow connections "
+                  "again, run:\n  {}",
+                  title_of(import.without_source ? Side::kTarget : other(import.open)), fmt::join(grants, "\n  ")));
 }
 
 Rows leave_sides() {
@@ -410,21 +416,26 @@ void after_failure(Turn& turn, const std::string& failure) {
   if (import.task == Task::kCut) return refuse_cut(turn, failure);
   const bool is_ending = import.task == Task::kFinish || turn.operation.goes_back();
   turn.stop(failure +
-            (is_ending && !import.without_source ? "\nIf the source is gone for good, add --without-source" : ""));
+            (is_ending && !import.without_source ? "\nIf the source is permanently lost, add --without-source" : ""));
 }
 
 void conclude(Turn& turn) {
   const auto& import = turn.as<Import>();
   if (import.without_source)
     turn.warn(
-        "if the source returns, remove what we have left there: see /usr/share/doc/matriarch/reference/import.md");
-  if (!import.strays.empty() && !turn.operation.goes_back()) turn.warn(import.strays + ". That is only there.");
+        "if the source comes back, remove the objects that the import left there: see "
+        "/usr/share/doc/matriarch/reference/import.md");
+  if (!import.strays.empty() && !turn.operation.goes_back())
+    turn.warn(import.strays + ". Those changes exist only on that side.");
   if (import.is_cluster && import.open == Side::kTarget)
-    turn.say("The source's routers go on leading here. Before you retire them, set up others: {matriarch} route");
+    turn.say(
+        "The source's routers continue to send clients to this cluster. Before you retire them, set up new ones: "
+        "{matriarch} route");
   if (import.without_source && import.open == Side::kSource && !turn.operation.goes_back())
-    return turn.say("The import has ended. This cluster stays closed until you open it as above.");
-  turn.say(turn.operation.goes_back() ? "The import is abandoned."
-                                      : fmt::format("The import has ended, and {} is open.", title_of(import.open)));
+    return turn.say("The import has finished. This cluster rejects applications until you run the statements above.");
+  turn.say(turn.operation.goes_back()
+               ? "The import was abandoned."
+               : fmt::format("The import has finished, and {} is writable.", title_of(import.open)));
 }
 
 std::string command_to_go_on(const Operation& operation) {
@@ -441,13 +452,15 @@ bool can_be_abandoned(const Operation& operation) {
   return !std::get<Import>(operation.kind).was_cut && !is_in_pause(operation);
 }
 
-// The task for a request that `open` be the open side.
+// The task for a request to make `open` the writable side.
 Task task_that_opens(Side open, const Turn& turn) {
   const auto& import = turn.as<Import>();
-  if (import.task == Task::kCopy) throw Failure("the first copy has not ended: `{matriarch} import start` shows it");
-  if (import.task == Task::kFinish) throw Failure("the import is being ended: {matriarch} import finish");
+  if (import.task == Task::kCopy)
+    throw Failure("the initial copy has not finished: `{matriarch} import start` shows its progress");
+  if (import.task == Task::kFinish)
+    throw Failure("the import is being finished. Continue with: {matriarch} import finish");
   if (import.open == open) return Task::kFollow;
-  if (open == Side::kSource && !import.has_way_back) throw Failure("this import has no way back");
+  if (open == Side::kSource && !import.has_way_back) throw Failure("rollback is disabled for this import");
   return Task::kCut;
 }
 
@@ -462,20 +475,24 @@ bool give_import_new_task(const Word& word, Turn& turn) {
   import.trusted_roles.append_range(without(word.trusted_roles, import.trusted_roles));
   if (word.what == What::kGoOn && !finishes) return false;
   if (is_in_pause(turn.operation) && !word.without_source)
-    throw Failure("a cut is holding the clients. It goes on by itself: {matriarch} operation follow");
+    throw Failure(
+        "a cutover is in progress and has paused the clients. It continues automatically: {matriarch} operation "
+        "follow");
   if (word.what == What::kStop) return false;
   if (word.without_source && word.what == What::kRollback && import.was_cut)
-    throw Failure("there is no way back without the source");
+    throw Failure("a rollback is not possible without the source");
   if (word.what == What::kRollback && !import.was_cut && !word.copy_anew.empty())
-    throw Failure("before the first cut, `import back` drops the whole copy. Give --copy-anew to `import cut`");
+    throw Failure(
+        "before the first cutover, `import back` drops all imported data. Use --copy-anew with `import cut` instead");
   import.without_source |= word.without_source;
   if (word.what == What::kRollback && !import.was_cut) {
     if (!turn.operation.goes_back()) turn.end_steps();
     return false;
   }
-  if (turn.operation.goes_back()) throw Failure("the import is being abandoned: {matriarch} import back");
+  if (turn.operation.goes_back())
+    throw Failure("the import is being abandoned. Continue with: {matriarch} import back");
   if (finishes && !import.was_cut)
-    throw Failure("nothing was cut yet. Use `import cut`, or `import back` to abandon it");
+    throw Failure("there has been no cutover yet. Run `import cut`, or `import back` to abandon the import");
   const Task task =
       finishes ? Task::kFinish : task_that_opens(word.what == What::kCut ? Side::kTarget : Side::kSource, turn);
   import.move_clients = word.move_clients.value_or(import.move_clients);
@@ -483,7 +500,8 @@ bool give_import_new_task(const Word& word, Turn& turn) {
   import.has_way_back &= !word.without_way_back;
   const bool asks_for_more =
       word.keeps_hba || !word.copy_anew.empty() || !without(word.without_standbys, import.without_standbys).empty();
-  if (task == import.task && task != Task::kFollow && !asks_for_more) return true;  // it goes on where it is
+  // the task continues from its current row
+  if (task == import.task && task != Task::kFollow && !asks_for_more) return true;
   import.without_standbys = word.without_standbys;
   import.copy_anew = word.copy_anew;
   import.proof.clear();
@@ -505,25 +523,25 @@ StateMachine import_machine() {
   const auto has_password = [](const Operation& operation) { return std::get<Import>(operation.kind).has_password; };
   const auto has_source = [](const Turn& turn) { return !turn.as<Import>().without_source; };
   const auto without_slots = [](Turn& turn) {
-    refuse_cut(turn, "a standby has no copy of the slots for the way back: see `status`");
+    refuse_cut(turn, "a standby has no copy of the replication slots that a rollback needs: see `status`");
   };
   return {
       .stages =
           {
-              {Way::kCheck, kCheck, "look at the source and at this cluster",
+              {Way::kCheck, kCheck, "check the source and this cluster",
                Rows{
                    act("members", require_fit_cluster), ask_leader(step::kCheckImport).then(take_findings),
                    ask(step::kCheckMemberForImport, kEverybody, order_of).whatever_comes().then(refuse_for_obstacles)}},
 
               {.way = kForward,
                .phase = kKeep,
-               .says = "keep the source's password in this cluster's data",
+               .says = "save the source's password in this cluster's data",
                .rows = ask_leader(step::kKeepSourcePassword).then([](Turn& turn) {
                  turn.as<Import>().has_password = true;
                }),
                .applies = kCopies,
                .needs_command = [](const Operation&) { return true; }},
-              // pg_hba comes last: a `trust` line must not admit anybody to a database that is not closed yet.
+              // pg_hba comes last: a `trust` line must not admit clients to a database that is not blocked yet.
               {.way = kForward,
                .phase = kPrepare,
                .says = "copy the settings, the roles, the schemas and pg_hba",
@@ -533,14 +551,14 @@ StateMachine import_machine() {
               {kForward, kEnrol, "publish the source's tables", ask_leader_and_warn(step::kPublish), kCopies},
               {kForward, kCopy, "copy the rows, build the indexes, and subscribe to the changes",
                ask_leader(step::kCopyRows), kCopies},
-              {kForward, kAnalyze, "gather statistics", ask_leader(step::kAnalyzeImport), kCopies},
-              {kForward, kReserve, "prepare the way back, with slots that outlast a failover",
+              {kForward, kAnalyze, "collect statistics", ask_leader(step::kAnalyzeImport), kCopies},
+              {kForward, kReserve, "prepare for a rollback, with slots that survive a failover",
                Rows{patch_configuration("slots", slots_of_import<true>), ask_leader_and_warn(step::kMakeImportSlots),
                     ask_leader(step::kTryWayBack).or_warn().when(has_way_back),
                     act("follow", [](Turn& turn) { begin(turn, Task::kFollow); })},
                kCopies},
 
-              {kForward, kStay, "keep the closed side up to date", follow(), has_task<Task::kFollow>},
+              {kForward, kStay, "keep the inactive side up to date", follow(), has_task<Task::kFollow>},
 
               {kForward, kVerify, "compare the roles, the schemas and every row",
                Rows{act("synchronous", require_synchronous_mode), turn_replication(), ask_leader(step::kWatchImport),
@@ -550,33 +568,33 @@ StateMachine import_machine() {
                     ask_leader(step::kCompareSides).then(take_comparison)}
                    .when(lacks_proof),
                kCuts},
-              {kForward, kCross, "hold the clients, close the open side, and take the sequences along",
+              {kForward, kCross, "pause the clients, block the writable side, and copy the sequence values",
                close_open_side(), kCuts},
-              {kForward, kStart, "open the other side, and let the clients go on", open_side(), kCuts},
-              {kForward, kExchange, "turn the replication round",
-               Rows{turn_replication().or_warn("this is tried again: "),
+              {kForward, kStart, "make the other side writable, and resume the clients", open_side(), kCuts},
+              {kForward, kExchange, "reverse the replication",
+               Rows{turn_replication().or_warn("this will be retried: "),
                     act("follow", [](Turn& turn) { begin(turn, Task::kFollow); })},
                kCuts},
 
-              {kForward, kUndo, "open the side that was open before",
+              {kForward, kUndo, "unblock the side that was writable",
                Rows{ask_leader(step::kMoveClients).or_warn().when(may_have_moved), open_side(),
                     act("end", end_call_off)},
                has_task<Task::kCallOff>},
 
-              {kForward, kClean, "end the replication, and remove all that is ours on both sides",
+              {kForward, kClean, "stop the replication, and remove the import's objects from both sides",
                Rows{ask_leader(step::kFollowOnceMore)
-                        .or_warn("the closed side may lack the last commits: ")
+                        .or_warn("the inactive side may be missing the last commits: ")
                         .when(has_source),
                     leave_sides()},
                has_task<Task::kFinish>},
-              {kForward, kDrop, "forget the source's password", ask_leader(step::kForgetImport),
+              {kForward, kDrop, "delete the saved password of the source", ask_leader(step::kForgetImport),
                has_task<Task::kFinish>},
 
-              {Way::kBack, kClean, "end the replication, and remove all that is ours on both sides", leave_sides(),
-               has_password},
-              {Way::kBack, kEmpty, "drop the copy in this cluster, unless the source is gone",
+              {Way::kBack, kClean, "stop the replication, and remove the import's objects from both sides",
+               leave_sides(), has_password},
+              {Way::kBack, kEmpty, "drop the imported data from this cluster, unless the source is lost",
                ask_leader(step::kDiscardCopy).when(has_source), has_password},
-              {Way::kBack, kDrop, "forget the source's password", ask_leader(step::kForgetImport)},
+              {Way::kBack, kDrop, "delete the saved password of the source", ask_leader(step::kForgetImport)},
           },
       .on_failure = after_failure,
       .conclude = conclude,

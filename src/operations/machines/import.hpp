@@ -1,12 +1,12 @@
-// What the operator can ask of an import that has begun.
+// The requests that the operator can make during an import.
 #pragma once
 
 #include "operations/machines/word.hpp"
 
 namespace matriarch::operations {
 
-// A cut, a rollback after a cut and a finish each give the import another task. Returns true then, and the request
-// means no more than that it goes on. Throws Failure for one that it cannot take now.
+// A cutover, a rollback after a cutover, and a finish each give the import a new task. This then returns true, and the
+// request only means "continue". Throws Failure for a request that the import cannot accept now.
 bool give_import_new_task(const Word& word, Turn& turn);
 
 }  // namespace matriarch::operations

@@ -1,4 +1,4 @@
-// The tables, and what commands need to know of their kinds.
+// The state machines, and what commands need to know about each kind of operation.
 #pragma once
 
 #include "operations/machines/state_machine.hpp"
@@ -16,14 +16,14 @@ StateMachine renewal_machine();
 StateMachine site_move_machine();
 StateMachine site_follow_machine();
 
-// "15.7" -> 150007; 0: no such version.
+// "15.7" -> 150007. Returns 0 for an invalid version.
 std::int64_t version_number(const std::string& text);
-// "the restore point named 'x'", a time, a position.
+// "restore point 'x'", a time, or an LSN.
 std::string target_text(const RecoveryTarget& target);
-// The store that this section of a member's file configures.
+// The kind of store that this section of a member's configuration file selects.
 model::StoreKind kind_of_section(const std::string& section);
 
-// Throws Failure if another member serves as the primary.
+// Throws Failure if another member is running as the primary.
 void require_host_of_restore(const model::Cluster& cluster, const std::string& member);
 
 }  // namespace matriarch::operations

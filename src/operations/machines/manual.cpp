@@ -5,8 +5,7 @@
 namespace matriarch::operations {
 namespace {
 
-constexpr std::array kWaysInManual{"check", "forward", "is there a way back?", "back",
-                                   "back to the standby that was kept"};
+constexpr std::array kWaysInManual{"check", "forward", "rollback check", "back", "rollback to the kept standby"};
 
 const char* title_of(Way way) {
   return kWaysInManual.at(static_cast<std::size_t>(way));
@@ -24,7 +23,7 @@ std::string diagram_of(const StateMachine& machine) {
     text +=
         "  forward -- \"a failure, or --rollback\" --> turning\n  turning -- no --> forward\n  turning -- yes --> "
         "back\n";
-  if (phases.contains(Way::kBackToKept)) text += "  turning -- \"only with losses\" --> back-to-kept\n";
+  if (phases.contains(Way::kBackToKept)) text += "  turning -- \"only with data loss\" --> back-to-kept\n";
   return text + "```\n";
 }
 
@@ -41,9 +40,9 @@ std::string line_of(const Stage& stage) {
 
 std::string tables_in_markdown() {
   std::string text =
-      "# What each operation does\n\nPrinted by `matriarch operation tables`, from the tables that drive [long "
-      "operations](long-running-operations.md).\n"
-      "A question mark means: only where it is needed.\n";
+      "# The steps of each operation\n\n`matriarch operation tables` generates this page from the state machines of "
+      "the [long-running operations](long-running-operations.md).\nA question mark marks a phase or request that runs "
+      "only when it is needed.\n";
   for (const Operation::Kind& kind :
        std::vector<Operation::Kind>{RollingRestart(), Restore(), MajorUpgrade(), BackupRun(), Rotation(), Renewal(),
                                     StoreMove(), Import(), SiteMove(), SiteFollow()}) {
@@ -51,7 +50,7 @@ std::string tables_in_markdown() {
     const StateMachine& machine = machine_of(operation);
     text += fmt::format("\n## {}\n\n", operation.name());
     if (std::ranges::count(machine.stages, Way::kTurning, &Stage::way) > 0) text += diagram_of(machine) + "\n";
-    text += "| way | phase | what happens | what is asked of whom |\n| --- | --- | --- | --- |\n";
+    text += "| direction | phase | description | requests and their recipients |\n| --- | --- | --- | --- |\n";
     for (const Stage& stage : machine.stages) text += line_of(stage);
   }
   return text;

@@ -1,4 +1,4 @@
-// The tables, for the manual.
+// Describes the state machines in Markdown.
 #pragma once
 
 #include <string>

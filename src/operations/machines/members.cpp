@@ -28,8 +28,8 @@ void require_private_apis(const Turn& turn, const Words& members, std::string_vi
   std::erase_if(plain, [&](const std::string& member) { return has_private_api(turn, member); });
   if (plain.empty()) return;
   throw Failure(
-      fmt::format("the API of {} has no TLS, so {} would cross the network in clear: set restapi.certfile, "
-                  "or run `{}` with --allow-plain-http",
+      fmt::format("the REST API of {} does not use TLS, so {} would be sent unencrypted: set restapi.certfile, or run "
+                  "`{}` with --allow-plain-http",
                   joined(plain, ", "), secrets, command));
 }
 
@@ -62,14 +62,14 @@ void note_present_members(Turn& turn) {
     if (primary == nullptr || (member.is_running() && !turn.cluster().sync.has_deposed(name)))
       turn.operation.members[name.text] = member.api_url;
   }
-  if (turn.operation.members.empty()) throw Failure("no member of this cluster is there: see `status`");
+  if (turn.operation.members.empty()) throw Failure("no member of this cluster is up: see `status`");
 }
 
 void note_running_members(Turn& turn) {
   note_present_members(turn);
   if (!turn.operation.primary.empty()) return;
-  throw Failure(model::site_leads(turn.configuration()) ? "this needs a running primary: see `status`"
-                                                        : "this needs the primary, which is at the other site");
+  throw Failure(model::site_leads(turn.configuration()) ? "the primary must be running: see `status`"
+                                                        : "this command needs the primary, which is at the other site");
 }
 
 Rows call(std::string name, std::string_view whom, const std::function<Calls(const Turn&)>& calls) {
@@ -96,12 +96,12 @@ std::vector<checks::MemberFacts> members_seen(const Turn& turn) {
     const Report& report = turn.reports.by_member.at(name.text);
     checks::MemberFacts& facts = all.emplace_back(
         checks::MemberFacts{.name = name.text, .stored = member, .live = checks::read_answer(report.result, {})});
-    if (!facts.live.there) facts.live.error = report.status == 0 ? report.text : "the answer is not a status document";
+    if (!facts.live.there) facts.live.error = report.status == 0 ? report.text : "the reply is not a status document";
   }
   return all;
 }
 
-// Agents write the configuration too, so the patch is applied anew to each version that is seen.
+// Agents write the configuration too, so the patch is applied again to each version that is seen.
 Rows patch_configuration(std::string name, json::object (*patch)(const Turn&)) {
   return order(std::move(name), "the store", [patch](const Turn& turn) -> Order {
     json::object wanted = turn.configuration();

@@ -11,7 +11,7 @@ namespace {
 using namespace std::chrono_literals;
 using Outcome = Report::Outcome;
 
-// Longer than an agent takes to start again.
+// Longer than an agent takes to restart.
 constexpr model::Milliseconds kSparedAfter = 3s, kMissingAfter = 5s, kGivenUpAfter = 20s;
 constexpr model::Milliseconds kPatienceWithoutLeader = 2min;
 
@@ -92,13 +92,14 @@ class Walk {
     Words failures;
     if (!operation_.trouble.cause.empty())
       failures = {operation_.trouble.cause,
-                  operation_.without_primary ? "Everything was taken back"
-                                             : "Everything was taken back, and the cluster serves its data as before"};
+                  operation_.without_primary
+                      ? "All changes were rolled back"
+                      : "All changes were rolled back, and the cluster is online with its previous data"};
     for (const std::string& name : operation_.unstarted) {
       const model::Member* member = turn_.member(name);
       if (operation_.members.contains(name) && (member == nullptr || !member->is_running()))
         failures.push_back(fmt::format(
-            "all steps are done, but the server of {0} does not run: `why {0}` tells what it waits for", name));
+            "all steps have finished, but PostgreSQL is not running on {0}: run `why {0}` for the reason", name));
     }
     return joined(failures, "\n");
   }
@@ -182,13 +183,13 @@ class Walk {
     return std::nullopt;
   }
 
-  // The row's order, for as long as a report on it is missing.
+  // The row's order, while any report on it is missing.
   std::optional<Order> outstanding(const Row& row) {
     Order order = row.order ? row.order(turn_) : NothingToDo{};
     if (std::holds_alternative<NothingToDo>(order)) return std::nullopt;
     if (std::holds_alternative<Wait>(order)) {
       if (reports_.waited > kPatienceWithoutLeader)
-        operation_.stopped = "no primary serves: `why` tells what it waits for";
+        operation_.stopped = "there is no running primary: run `why` for the reason";
       return order;
     }
     Words asked{""};
@@ -216,7 +217,7 @@ class Walk {
     operation_.news.seconds_left = 0;
     for (const auto& [name, report] : reports_.by_member) {
       if (!has(names, name)) continue;
-      const std::string silence = fmt::format("{} does not answer: {}", name, first_line(report.text));
+      const std::string silence = fmt::format("{} is unreachable: {}", name, first_line(report.text));
       if (report.silent_for >= kGivenUpAfter && (!machine_.needs_everybody() || operation_.only_checks()))
         throw Failure(silence);
       if (report.silent_for >= kMissingAfter) {
@@ -231,7 +232,7 @@ class Walk {
     }
   }
 
-  // A step that was cut short and has then failed gets another try, by a new `sequence`.
+  // A step that was interrupted and then failed is retried under a new `sequence`.
   bool was_interrupted(const Row& row) const {
     return !row.takes_failures && std::ranges::any_of(reports_.by_member, [](const auto& entry) {
       return entry.second.outcome == Outcome::kFailed && entry.second.was_interrupted;
@@ -263,18 +264,19 @@ void leave_out(const std::string& name, const Word& word, Turn& turn) {
   const auto& leader = turn.cluster().leader;
   const bool goes_back = word.what == Word::What::kRollback || operation.goes_back();
   if (name == operation.primary && !goes_back && (!leader || leader->name.text == name))
-    throw Failure("without the primary there is only --rollback");
+    throw Failure("the primary can be excluded only with --rollback");
   if (operation.members.size() == 1) throw Failure("--without: no member would be left");
   if (operation.members.erase(name) == 0)
-    throw Failure(fmt::format("--without: {} has no part in this operation, or has been left out already", name));
+    throw Failure(fmt::format("--without: {} is not part of this operation, or has already been excluded", name));
   std::erase(operation.late, name);
-  turn.say(std::holds_alternative<StoreMove>(operation.kind)
-               ? fmt::format(
-                     "Going on without {}. Before it returns, give its file the store that the others use then.", name)
-               : fmt::format("Going on without {0}. If it still has its data of before, that must never run again: "
-                             "`member remove {0}`, and empty its "
-                             "host before it joins anew.",
-                             name));
+  turn.say(
+      std::holds_alternative<StoreMove>(operation.kind)
+          ? fmt::format(
+                "Continuing without {}. Before it returns, configure it to use the same store as the other members.",
+                name)
+          : fmt::format("Continuing without {0}. If it still has its old data, it must never start with that data "
+                        "again: run `member remove {0}`, and wipe its host before it rejoins.",
+                        name));
 }
 
 }  // namespace
@@ -319,7 +321,7 @@ Words plan_in_words(const Operation& operation) {
   Words lines;
   for (const Stage* stage : plan_of(machine_of(operation), operation))
     lines.push_back(fmt::format("{:2}. {}{}", lines.size() + 1, sentence_of(*stage, operation),
-                                stage->phase == operation.phase ? "  <- goes on here" : ""));
+                                stage->phase == operation.phase ? "  <- continues here" : ""));
   return lines;
 }
 
@@ -335,7 +337,7 @@ bool needs_command(const Operation& operation) {
 Operation after(Word word, Operation operation, const Reports& reports) {
   Turn turn{operation, reports};
   const bool is_import = std::holds_alternative<Import>(operation.kind);
-  if (word.what == Word::What::kCut && !is_import) throw Failure(operation.name() + " has no cut");
+  if (word.what == Word::What::kCut && !is_import) throw Failure(operation.name() + " does not have a cutover");
   const bool has_new_task = is_import && give_import_new_task(word, turn);
   if (has_new_task) word = {};
   const bool turns = word.what == Word::What::kRollback && operation.way == Way::kForward;
@@ -344,7 +346,7 @@ Operation after(Word word, Operation operation, const Reports& reports) {
                             !word.is_attached && !needs_command(operation) && !has_new_task && !word.without_source;
   if (is_as_wished) return operation;
   if (word.what == Word::What::kRollback && !machine_of(operation).needs_everybody())
-    throw Failure(operation.name() + " cannot be taken back");
+    throw Failure(operation.name() + " cannot be rolled back");
   for (const std::string& name : word.without) leave_out(name, word, turn);
   const bool has_stopped = turns && operation.state == State::kStopped;
   const std::string& why_stopped = operation.trouble.failure.empty() ? operation.stopped : operation.trouble.failure;
@@ -361,8 +363,8 @@ Operation after(Word word, Operation operation, const Reports& reports) {
   operation.resumed_ms = reports.now.time_since_epoch() / 1ms;
   operation.state = word.what == Word::What::kStop ? State::kStopped : State::kRunning;
   if (word.what == Word::What::kStop) {
-    operation.stopped = "the operator has stopped it";
-    operation.row.clear();  // what its phase has seen so far may not hold when it goes on
+    operation.stopped = "stopped on request";
+    operation.row.clear();  // what the phase has observed so far may be out of date when it resumes
     if (word.ends_steps) turn.end_steps();
   }
   if (word.what == Word::What::kRollback) operation.trouble.cause.clear();

@@ -16,7 +16,7 @@ void refuse_future(Turn& turn) {
     throw Failure(fmt::format("{} is in the future: the primary is at {}", aim.value, aim.position));
 }
 
-// For a restore point and for the end of the archive, the repository cannot tell whether newer WAL is still to come.
+// For a restore point and for the end of the archive, the repository cannot show whether newer WAL is still to come.
 bool may_be_in_last_wal(const Turn& turn) {
   const Aim& aim = recovering_of(turn).aim;
   return aim.kind == "name" || aim.kind.empty();
@@ -52,20 +52,20 @@ Aim aim_of(const Turn& turn) {
 
 void require_member(const Turn& turn, const std::string& name) {
   if (!turn.operation.members.contains(name))
-    throw Failure(fmt::format("{} is no running member of {}: name one of {} with --member",
+    throw Failure(fmt::format("{} is not a running member of {}: choose one of {} with --member",
                               name.empty() ? "this host" : name, turn.reports.cluster_name,
                               fmt::join(turn.operation.all(), ", ")));
 }
 
 std::string target_text(const RecoveryTarget& target) {
-  if (target.kind.empty()) return "the end of the archive";
-  return target.kind == "name" ? fmt::format("the restore point named '{}'", target.value) : target.value;
+  if (target.kind.empty()) return "the end of the WAL archive";
+  return target.kind == "name" ? fmt::format("restore point '{}'", target.value) : target.value;
 }
 
 Rows describe_cluster(PrimaryFacts& (*into)(const Turn&)) {
   const auto as_the_store_knows_it = [into](Turn& turn) {
     const auto system = turn.cluster().system_id();
-    if (!system) throw Failure("the store does not tell which system this cluster is: use `create --from-backup`");
+    if (!system) throw Failure("the store does not have this cluster's system identifier: use `create --from-backup`");
     into(turn) = {system->text, turn.cluster().timeline().value};
     into(turn).claimed_timeline = turn.cluster().claimed_timeline.value;
     if (const auto& history = turn.cluster().history; history && !history->lines.empty())

@@ -1,4 +1,4 @@
-// The rows that plan a recovery: for a restore, beside the cluster or in its place, and for the trial of a backup.
+// The rows that plan a recovery: for a restore, to a temporary instance or in place, and for a restore test.
 #pragma once
 
 #include "operations/machines/members.hpp"
@@ -9,13 +9,13 @@ Recovering& recovering_of(const Turn& turn);
 Aim aim_of(const Turn& turn);
 inline constexpr Whom kTheChosenMember{"the chosen member",
                                        [](const Turn& turn) { return Words{recovering_of(turn).member}; }};
-// Throws Failure unless it is among the members.
+// Throws Failure unless `name` is one of the operation's members.
 void require_member(const Turn& turn, const std::string& name);
 
-// Writes to `into` what the primary says of itself; without a primary, the little that the store knows.
+// Writes the primary's description of itself to `into`. Without a primary, writes the little that the store knows.
 Rows describe_cluster(PrimaryFacts& (*into)(const Turn&));
-// Leaves the plan in the aim. A primary is not needed; if there is one, it is asked to archive only what the target
-// needs and the repository lacks.
+// Leaves the plan in the Aim. No primary is needed. If there is one, it is asked to archive only the WAL that the
+// target needs and the repository lacks.
 Rows find_recovery_plan();
 
 }  // namespace matriarch::operations

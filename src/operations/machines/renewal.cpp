@@ -29,16 +29,16 @@ const Renewal& renewal_in(const Operation& operation) {
   return std::get<Renewal>(operation.kind);
 }
 
-// A member that has come meanwhile would be left with the old secrets.
+// A member that has joined in the meantime would be left with the old secrets.
 Words all_members(const Turn& turn) {
   const Words& names = renewal_of(turn).taking_part;
   for (const auto& entry : turn.cluster().members) {
-    if (!has(names, entry.first.text)) throw Failure(entry.first.text + " has become a member meanwhile");
+    if (!has(names, entry.first.text)) throw Failure(entry.first.text + " joined the cluster during the rotation");
   }
   return names;
 }
 
-// One without a key is silent, and is looked at again when it has one.
+// A member without a key in the store is unreachable, and is checked again when it has one.
 Words safely_reached(const Turn& turn) {
   Words names = all_members(turn);
   for (const std::string& name : names) {
@@ -57,20 +57,19 @@ void note_members(Turn& turn) {
   Renewal& renewal = renewal_of(turn);
   if (const Words away = checks::members_away(turn.cluster()); !away.empty())
     throw Failure(
-        fmt::format("a member that does not learn the new secrets would be locked out, and these are away: {}\nNothing "
-                    "was changed. "
+        fmt::format("these members are down, and would be locked out without the new secrets: {}\nNothing was changed. "
                     "Bring them back, or first run: {{matriarch}} member remove NAME",
                     fmt::join(away, ", ")));
   renewal.taking_part.clear();
   for (const auto& entry : turn.cluster().members) {
     if (has(renewal.without, entry.first.text))
-      throw Failure(fmt::format("--without: {} is a member, and every member takes part", entry.first.text));
+      throw Failure(fmt::format("--without: {} is a member, and members cannot be excluded", entry.first.text));
     renewal.taking_part.push_back(entry.first.text);
   }
-  if (renewal.taking_part.empty()) throw Failure("no member of this cluster is there: see `status`");
+  if (renewal.taking_part.empty()) throw Failure("no member of this cluster is up: see `status`");
 }
 
-// Only the follower of a router learns a new password for the console. A PgBouncer of the site's own keeps the old.
+// Only a router agent learns a new password for the admin console. A PgBouncer that the user manages keeps the old one.
 void note_poolers(const Turn& turn, const std::map<std::string, MemberSecrets>& members) {
   constexpr int kLearnsConsolePassword = 3;  // from this edition on
   Renewal& renewal = renewal_of(turn);
@@ -85,9 +84,9 @@ void note_poolers(const Turn& turn, const std::map<std::string, MemberSecrets>& 
   }
   renewal.has_console_password = !told.empty() && others.empty();
   if (!others.empty())
-    renewal.unrenewed.push_back(
-        fmt::format("matriarch.pgbouncer.password: no `route` of this version has set up the PgBouncer at {}",
-                    fmt::join(others, ", ")));
+    renewal.unrenewed.push_back(fmt::format(
+        "matriarch.pgbouncer.password, because the PgBouncer at {} was not set up by this version's `route`",
+        fmt::join(others, ", ")));
 }
 
 void note_secrets(Turn& turn) {
@@ -100,12 +99,13 @@ void note_secrets(Turn& turn) {
     for (const std::string& why : told.obstacles) obstacles.push_back(fmt::format("{}: {}", name, why));
     unrenewed.insert(told.unrenewed.begin(), told.unrenewed.end());
     if (told.authority.empty() != one.authority.empty() || told.api.first.empty() != one.api.first.empty())
-      obstacles.push_back(fmt::format("of {} and {}, only one has a password for the API, or the authority's key", name,
-                                      members.begin()->first));
+      obstacles.push_back(
+          fmt::format("only one of {} and {} has a REST API password, or the CA key", name, members.begin()->first));
     if (renewal_of(turn).only_finishes && !told.authority.empty() &&
         (told.authority != one.authority || !told.is_certified))
-      obstacles.push_back(name +
-                          ": it lacks the new authority or its certificate: run {matriarch} rotate-secrets again");
+      obstacles.push_back(
+          name +
+          ": the new CA certificate or the member's new certificate is missing: run {matriarch} rotate-secrets again");
   }
   if (!obstacles.empty()) throw Failure(fmt::format("Nothing was changed:\n  {}", fmt::join(obstacles, "\n  ")));
   renewal.has_api_password = !one.api.first.empty();
@@ -118,11 +118,11 @@ void note_secrets(Turn& turn) {
     return member.second.has_former_authority || !member.second.store.second.empty();
   };
   if (std::ranges::any_of(members, has_former)) return;
-  turn.say("Nothing is left to finish: no member trusts a former authority or secret");
+  turn.say("There is nothing to finish: no member trusts an old CA or secret");
   turn.end();
 }
 
-// ---- who still needs the new one ----
+// ---- stores and routers that still need the new CA or secret ----
 
 bool has_authority(const Turn& turn) {
   return !renewal_of(turn).authority.empty();
@@ -151,33 +151,36 @@ Words who_is_behind(const Turn& turn) {
   const Renewal& renewal = renewal_of(turn);
   Words lines;
   for (const std::string& name : renewal.stores_behind) {
-    const char* step = turn.member(name) != nullptr ? "see `{matriarch} store status`"
-                       : renewal.has_store_secret
-                           ? "give its file the members' embedded.second_secret as `secret`, and restart it"
-                           : "run `matriarch leave` there, and join with --witness by a new `{matriarch} invite`";
-    lines.push_back(fmt::format("the store of {}: {}", name, step));
+    const char* step =
+        turn.member(name) != nullptr ? "see `{matriarch} store status`"
+        : renewal.has_store_secret
+            ? "set `secret` in its configuration file to the members' embedded.second_secret, and restart it"
+            : "run `matriarch leave` on it, then rejoin with --witness and a new token from `{matriarch} invite`";
+    lines.push_back(fmt::format("the store on {}: {}", name, step));
   }
   for (const model::Router& router : model::routers_in(turn.configuration())) {
     if (has(renewal.routers_behind, router.name))
       lines.push_back(
-          fmt::format("the router {0}: on {2}, run `{3}` again, with a member's authority.crt. If that "
-                      "host is gone: {{matriarch}} route {1} --remove --name {2}",
+          fmt::format("router {0}: on {2}, run `{3}` again with a member's authority.crt. If that host no longer "
+                      "exists: {{matriarch}} route {1} --remove --name {2}",
                       router.name, router.route_words(), router.host_name(), router.route_again().action));
   }
   return lines;
 }
 
 constexpr const char* kClientsNeed =
-    "clients that verify certificates, routers of `generate` (reload them), a second site, and whoever has a "
-    "certificate "
-    "of the former authority";
+    "clients that verify certificates, routers from `generate` (reload them), a DR site, and clients with a "
+    "certificate from the old CA";
 
 void require_nobody_behind(Turn& turn) {
   if (const Words lines = who_is_behind(turn); !lines.empty())
-    throw Failure(fmt::format("Nothing was changed. These still need the new one:\n  {}{}", fmt::join(lines, "\n  "),
-                              renewal_of(turn).routers_behind.empty() ? "" : "\n--without ROUTER cuts a router off"));
+    throw Failure(fmt::format(
+        "Nothing was changed. The following still need the new CA certificate or secret:\n  {}{}",
+        fmt::join(lines, "\n  "),
+        renewal_of(turn).routers_behind.empty() ? "" : "\nTo lock a router out instead, add --without ROUTER"));
   if (has_authority(turn))
-    turn.say(fmt::format("Members and routers have the new authority. Not seen from here are {}.", kClientsNeed));
+    turn.say(
+        fmt::format("Members and routers have the new CA certificate. This command cannot check {}.", kClientsNeed));
 }
 
 Rows check() {
@@ -202,14 +205,14 @@ Rows new_passwords() {
   return {rotation::change_passwords(), ask(step::kEndOwnSessions, kAll, +sessions).then([](Turn& turn) {
             for (const auto& [name, ended] : turn.results(step::kEndOwnSessions)) {
               if (!ended.names.empty())
-                turn.say(fmt::format("{}: has ended the sessions of {}", name, fmt::join(ended.names, ", ")));
+                turn.say(fmt::format("{}: terminated the sessions from {}", name, fmt::join(ended.names, ", ")));
             }
           })};
 }
 
 // ---- the API's password, and the store's secret ----
 
-// A run that was cut short may have left the members with different pairs, but always with one secret in common.
+// An interrupted run may have left the members with different pairs of secrets, but always with one in common.
 template <SharedSecret kWhich>
 Rows find_common_secret(bool prefers_second) {
   return ask(step::kDescribeSecrets, kAll).then([prefers_second](Turn& turn) {
@@ -223,8 +226,8 @@ Rows find_common_secret(bool prefers_second) {
       return !mark.empty() && std::ranges::all_of(all, has_it);
     });
     if (common == candidates.end())
-      throw Failure(fmt::format("the members' files have no {} in common",
-                                kWhich == SharedSecret::kApi ? "password for the API" : "embedded.secret"));
+      throw Failure(fmt::format("the members' configuration files have no {} in common",
+                                kWhich == SharedSecret::kApi ? "REST API password" : "embedded.secret"));
     turn.operation.unwritten.kept_mark = *common;
   });
 }
@@ -237,12 +240,13 @@ Rows use_kept_secret() {
 }
 
 Rows make_secret() {
-  return order("make-secret", "the driver", [](const Turn&) { return MakePasswords{{"new"}}; }).then([](Turn& turn) {
-    turn.operation.unwritten.secret = decode<Texts>(turn.reports.by_member.at("").result).at("new");
-  });
+  return order("make-secret", "the coordinator", [](const Turn&) { return MakePasswords{{"new"}}; })
+      .then([](Turn& turn) {
+        turn.operation.unwritten.secret = decode<Texts>(turn.reports.by_member.at("").result).at("new");
+      });
 }
 
-// The offer takes the place of the second secret, so nobody may still be using that one.
+// The offer replaces the second secret, so no member may still be using that one.
 template <SharedSecret kWhich>
 Rows offer_secret() {
   const auto offer = [](const Turn& turn) {
@@ -258,10 +262,10 @@ Rows new_api_password() {
     turn.operation.unwritten.kept_mark = node_files::mark_of(turn.operation.unwritten.secret);
   };
   return {offer_secret<kApi>().then(keep_new), use_kept_secret<kApi, false>(),
-          use_kept_secret<kApi, true>().then([](Turn& turn) { turn.say("The API has a new password"); })};
+          use_kept_secret<kApi, true>().then([](Turn& turn) { turn.say("The REST API has a new password"); })};
 }
 
-// ---- the authority ----
+// ---- the CA ----
 
 MeantAuthority newest_authority(const Turn& turn) {
   return {renewal_of(turn).authority};
@@ -278,18 +282,18 @@ Rows offer_authority() {
 
 Rows take_authority() {
   return ask(step::kTakeAuthority, kAll, newest_authority).then([](Turn& turn) {
-    turn.say("All members have certificates of a new authority");
+    turn.say("All members have certificates from a new CA");
   });
 }
 
-// Whoever gets into the store can run commands on every member. So the store does not wait for --finish, unless a
-// witness would be shut out too.
+// Access to the store allows running commands on every member. So the store's old credentials are revoked without
+// waiting for --finish, unless that would lock out a witness too.
 Rows close_store() {
   constexpr SharedSecret kStore = SharedSecret::kStore;
   const auto by_secret = [](const Turn& turn) { return renewal_of(turn).has_store_secret; };
   const auto by_authority = [](const Turn& turn) { return renewal_of(turn).store_has_authority; };
   const auto all_have_it = [](const Turn& turn) { return renewal_of(turn).stores_behind.empty(); };
-  // The check of --finish has found nobody behind, but a witness may have gone since.
+  // The check of --finish has found no store behind, but a witness may have gone down since.
   const auto may_finish = [](Turn& turn) {
     if (renewal_of(turn).only_finishes && !renewal_of(turn).stores_behind.empty())
       throw Failure(joined(who_is_behind(turn), "\n"));
@@ -297,7 +301,7 @@ Rows close_store() {
   return {ask_stores(), act("behind", may_finish),
           Rows{Rows{find_common_secret<kStore>(true), use_kept_secret<kStore, true>()}.when(by_secret),
                ask(step::kRetireAuthority, kAll, newest_authority).when(by_authority),
-               act("closed", [](Turn& turn) { turn.say("The store lets nobody in by what it had before"); })}
+               act("closed", [](Turn& turn) { turn.say("The store no longer accepts the old secret or CA"); })}
               .when(all_have_it)};
 }
 
@@ -309,7 +313,7 @@ Rows dismiss_lost_poolers() {
       .when([](const Turn& turn) { return !renewal_of(turn).lost_poolers.empty(); })
       .then([](Turn& turn) {
         Words& lost = renewal_of(turn).lost_poolers;
-        turn.say(fmt::format("The role {} is dropped: its PgBouncer ran beside a former member", lost.back()));
+        turn.say(fmt::format("Dropped role {}: its PgBouncer ran on the host of a former member", lost.back()));
         lost.pop_back();
         turn.repeat_phase();
       });
@@ -319,7 +323,7 @@ Rows new_console_password() {
   const auto password = [](const Turn& turn) { return NewPassword{turn.operation.unwritten.secret}; };
   return Rows{make_secret(), ask(step::kChangeConsole, kAllSafely, +password),
               ask(step::kTellConsole, kTheLeader).then([](Turn& turn) {
-                turn.say("The consoles of the PgBouncers have a new password");
+                turn.say("The PgBouncer admin consoles have a new password");
               })}
       .when([](const Turn& turn) { return renewal_of(turn).has_console_password; });
 }
@@ -327,31 +331,35 @@ Rows new_console_password() {
 // ---- the end ----
 
 void on_failure(Turn& turn, const std::string& failure) {
-  turn.end(failure +
-           "\nThe members still reach each other, and old secrets may still count. Run the same command again.");
+  turn.end(
+      failure +
+      "\nThe members can still reach each other, but old secrets may still be accepted. Run the same command again.");
 }
 
 void conclude(Turn& turn) {
   const Renewal& renewal = renewal_of(turn);
   if (renewal_of(turn).only_finishes) {
-    turn.say("Success: no member trusts the former authority or secret any more");
+    turn.say("Success: the members no longer trust the old CA or secret");
     if (has_authority(turn))
-      turn.say("Clients and routers go on trusting it until they get the members' authority.crt anew");
+      turn.say("Clients and routers continue to trust the old CA until you give them the members' authority.crt again");
     return;
   }
-  turn.say("Success: the new secrets are in the nodes' files, and invitations from before are void");
+  turn.say("Success: the new secrets are in the nodes' configuration files, and earlier join tokens are invalid");
   Words needs = who_is_behind(turn);
   if (has_authority(turn)) needs.push_back(fmt::format("{}: give them a member's authority.crt", kClientsNeed));
   if (!needs.empty())
-    turn.say(fmt::format("These still need the new one:\n  {}\nThen run: {{matriarch}} rotate-secrets --finish",
-                         fmt::join(needs, "\n  ")));
-  if (!renewal.stores_behind.empty()) turn.warn("until then a removed host can still enter the store");
+    turn.say(
+        fmt::format("The following still need the new CA certificate or secret:\n  {}\nThen run: {{matriarch}} "
+                    "rotate-secrets --finish",
+                    fmt::join(needs, "\n  ")));
+  if (!renewal.stores_behind.empty()) turn.warn("until then, a removed host can still access the store");
   Words yours = renewal.unrenewed;
   yours.emplace_back("the passwords of your own database users, whose hashes are in every copy of the data");
-  turn.say(fmt::format("A removed host also knows these, which only you can change:\n  {}", fmt::join(yours, "\n  ")));
+  turn.say(fmt::format("A removed host also knows these secrets, which you must change yourself:\n  {}",
+                       fmt::join(yours, "\n  ")));
 }
 
-// The phases have the names that other kinds have given them.
+// The phase names are borrowed from other kinds of operation.
 std::vector<Stage> stages() {
   constexpr Way kOn = Way::kForward;
   const auto renews = [](const Operation& operation) { return !renewal_in(operation).only_finishes; };
@@ -373,26 +381,27 @@ std::vector<Stage> stages() {
   const auto drops = [](const Operation& one) {
     return renewal_in(one).only_finishes && !renewal_in(one).authority.empty();
   };
-  return {
-      {Way::kCheck, Phase::kCheck, "see that every member can learn new secrets", check()},
-      {kOn, Phase::kStore, "give the cluster's database users new passwords, and end their sessions from other hosts",
-       new_passwords(), renews, true},
-      {kOn, Phase::kConfigure, "give the API a new password", new_api_password(), of_api, true},
-      {kOn, Phase::kOffer, "make a new authority", offer_authority(), of_authority, true},
-      {kOn, Phase::kExchange, "give every member a certificate of it", take_authority(), of_authority},
-      {kOn, Phase::kAdd, "give the store a second secret", offer_secret<SharedSecret::kStore>(), of_secret, true},
-      {kOn, Phase::kStop, "close the store to its former secret or authority", close_store(), of_store, true},
-      {kOn,
-       Phase::kReset,
-       "renew the logins of the PgBouncers",
-       {dismiss_lost_poolers(), new_console_password()},
-       of_poolers,
-       true},
-      {kOn, Phase::kAdopt, "change the database users' passwords once more, now that no old secret can read them",
-       new_passwords(), renews, true},
-      {kOn, Phase::kSurvey, "see which routers still need the new authority", ask_routers(), of_authority},
-      {kOn, Phase::kDrop, "let every member drop the former authority",
-       ask(step::kDropAuthority, kAll, newest_authority), drops}};
+  return {{Way::kCheck, Phase::kCheck, "check that every member can receive new secrets", check()},
+          {kOn, Phase::kStore,
+           "change the internal database users' passwords, and terminate their sessions from other hosts",
+           new_passwords(), renews, true},
+          {kOn, Phase::kConfigure, "change the REST API password", new_api_password(), of_api, true},
+          {kOn, Phase::kOffer, "create a new CA", offer_authority(), of_authority, true},
+          {kOn, Phase::kExchange, "give every member a certificate from the new CA", take_authority(), of_authority},
+          {kOn, Phase::kAdd, "give the store a second secret", offer_secret<SharedSecret::kStore>(), of_secret, true},
+          {kOn, Phase::kStop, "make the store reject its old secret or CA", close_store(), of_store, true},
+          {kOn,
+           Phase::kReset,
+           "update the PgBouncer credentials",
+           {dismiss_lost_poolers(), new_console_password()},
+           of_poolers,
+           true},
+          {kOn, Phase::kAdopt,
+           "change the database users' passwords again, now that no old secret can be used to read them",
+           new_passwords(), renews, true},
+          {kOn, Phase::kSurvey, "check which routers still need the new CA certificate", ask_routers(), of_authority},
+          {kOn, Phase::kDrop, "remove the old CA from every member", ask(step::kDropAuthority, kAll, newest_authority),
+           drops}};
 }
 
 }  // namespace

@@ -7,10 +7,10 @@ namespace matriarch::operations {
 namespace repository {
 namespace {
 
-constexpr Whom kWhoHasNewestFile{"who has the newest file",
+constexpr Whom kWhoHasNewestFile{"a member with the newest pgBackRest configuration",
                                  [](const Turn& turn) { return Words{backup_of(turn).newest_file}; }};
-constexpr Whom kWhoLacksIt{"who lacks it", [](const Turn& turn) { return backup_of(turn).lacking; }};
-// Any member can read the repository. What is missing at its end can be told only if there is a primary.
+constexpr Whom kWhoLacksIt{"the members that lack it", [](const Turn& turn) { return backup_of(turn).lacking; }};
+// Any member can read the repository. WAL missing at the end of the archive can be detected only with a primary.
 constexpr Whom kOneMember{
     "the primary, or any member", [](const Turn& turn) {
       return Words{turn.operation.primary.empty() ? turn.operation.all().front() : turn.operation.primary};
@@ -36,9 +36,10 @@ void note_revisions(Turn& turn) {
 void require_newest_file(Turn& turn) {
   const BackupRun& backup = backup_of(turn);
   if (backup.newest_file.empty())
-    throw Failure(fmt::format("pgBackRest has {} on {}: write its file there, or run `backup setup --repo`",
-                              backup.revision > 0 ? "no settings, or those of before the last setup," : "no settings",
-                              fmt::join(backup.lacking, ", ")));
+    throw Failure(
+        fmt::format("pgBackRest has {} on {}: write its configuration file there, or run `backup setup --repo`",
+                    backup.revision > 0 ? "a missing or outdated configuration" : "no configuration",
+                    fmt::join(backup.lacking, ", ")));
   Words both_ends = backup.lacking;
   both_ends.push_back(backup.newest_file);
   if (turn.operation.unwritten.file_has_secrets) keep_keys_off_the_network(turn, both_ends);
@@ -47,7 +48,7 @@ void require_newest_file(Turn& turn) {
 void begin_survey(Turn& turn) {
   BackupRun& backup = backup_of(turn);
   if (turn.dynamic().backup.stanza.empty())
-    throw Failure("this cluster has no backups yet: see {matriarch} backup setup --help");
+    throw Failure("backups are not set up for this cluster: see {matriarch} backup setup --help");
   note_present_members(turn);
   backup.looked_at = turn.now_in_seconds();
   backup.occasion = checks::occasion_for_survey(turn.cluster());
@@ -63,8 +64,8 @@ Rows read_repository() {
             if (!survey.successor.empty()) backup_of(turn).doubt = fit_for_record(survey.successor);
             if (backup_of(turn).doubt.empty() && !survey.idle_repositories.empty())
               backup_of(turn).doubt = fmt::format(
-                  "repository {} has no backup: Matriarch takes them into the first, so schedule `pgbackrest --repo=N "
-                  "backup` for the others",
+                  "repository {} has no backup: Matriarch backs up only to the first repository, so schedule "
+                  "`pgbackrest --repo=N backup` for the others",
                   fmt::join(survey.idle_repositories, ", "));
           })};
 }
@@ -98,11 +99,11 @@ Texts summary_of(const Survey& survey) {
   Texts summary{{"last_at", ""}, {"last_full_at", ""}, {"restorable_from", ""},
                 {"gap", ""},     {"newest_at", ""},    {"flaw", ""}};
   for (const ListedBackup& backup : survey.backups) {
-    // A differential one builds on the newest full one, whatever its timeline.
+    // A differential backup builds on the newest full backup, whatever its timeline.
     if (backup.type == "full") summary["last_full_at"] = backup.usable ? backup.ended : "";
     if (backup.usable || backup.has_damaged_pages) summary["newest_at"] = backup.ended;
     summary["flaw"] =
-        backup.flaw.empty() ? "" : fmt::format("the newest backup, {}, does not count: {}", backup.label, backup.flaw);
+        backup.flaw.empty() ? "" : fmt::format("the newest backup, {}, is not usable: {}", backup.label, backup.flaw);
     if (!backup.usable) continue;
     summary["last_at"] = backup.ended;
     summary["gap"] = backup.gap;

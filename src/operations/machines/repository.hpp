@@ -1,4 +1,4 @@
-// The rows by which backups look at the repository, and keep the members' files for it the same.
+// The rows with which backups inspect the repository, and keep the members' pgBackRest configuration files in sync.
 #pragma once
 
 #include "operations/machines/recovering.hpp"
@@ -6,18 +6,19 @@
 namespace matriarch::operations {
 
 BackupRun& backup_of(const Turn& turn);
-// Writes these texts into the store's ledger of backups; only the first line of each, for anybody may read the store.
+// Writes these texts to the store's backup ledger. Only the first line of each is written, since anyone may read the
+// store.
 Rows note_backups(std::string name, Texts (*news)(const Turn&));
-// Asks every member about its pgBackRest file, and notes the newest revision and who lacks it.
+// Asks every member about its pgBackRest configuration file, and records the newest revision and who lacks it.
 Rows compare_tool_files();
-// Members that have no file, or an older one of ours, get the newest.
+// Sends the newest configuration to members that have no file, or an older generated one.
 Rows share_repository();
-// Throws Failure where the repository's keys would travel to or from these members in clear, unless a `backup setup`
+// Throws Failure if the repository's keys would travel to or from these members unencrypted, unless a `backup setup`
 // has allowed that.
 void keep_keys_off_the_network(const Turn& turn, const Words& members);
-// Leaves what the repository has in `unwritten`, and notes its summary for `status`. Fails if it cannot be read.
+// Leaves the repository's contents in `unwritten`, and records a summary for `status`. Fails if it cannot be read.
 Rows survey_repository();
-// What `status` needs to know of a survey, by the keys of the store's ledger of backups.
+// What `status` needs from a survey, under the keys of the store's backup ledger.
 Texts summary_of(const Survey& survey);
 
 }  // namespace matriarch::operations

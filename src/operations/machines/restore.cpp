@@ -1,4 +1,4 @@
-// A restore to a point in time: beside the cluster, or in its place.
+// Point-in-time recovery, to a temporary instance or in place.
 
 #include "model/shell_word.hpp"
 #include "operations/machines/downtime.hpp"
@@ -20,9 +20,11 @@ bool is_beside(const Turn& turn) {
 void tell_where_to_look(const Turn& turn) {
   const Restore& restore = restore_of(turn);
   const std::string& commit = restore.reached.last_commit;
-  turn.say(fmt::format("The data stands at the target, read-only{}. To look at it, on {} as PostgreSQL's user:\n  {}",
-                       commit.empty() ? "" : "; its last commit is of " + commit,
-                       is_beside(turn) ? restore.member : turn.operation.primary, restore.reached.psql));
+  turn.say(
+      fmt::format("Recovery has reached the target, and the server is read-only{}. To inspect the data, run on {} as "
+                  "PostgreSQL's operating system user:\n  {}",
+                  commit.empty() ? "" : "; the last commit was at " + commit,
+                  is_beside(turn) ? restore.member : turn.operation.primary, restore.reached.psql));
 }
 
 // ---- the check ----
@@ -48,23 +50,23 @@ void tell_losses(Turn& turn) {
   }
   restore.kept_in = joined(kept, "; ");
   turn.say(
-      fmt::format("Every database of {} goes back to {}.\n{}\n"
-                  "Lost: all that was committed since, also to roles and their passwords; the rows of unlogged "
-                  "tables; the replication slots, so subscribers and standby clusters must begin anew. "
-                  "The cluster's own subscriptions are disabled.\n"
-                  "The configuration, pg_hba.conf and your other files stay as they are. The present data is kept in "
-                  "{}.\nFor a single table, --table is enough.",
+      fmt::format("Every database of {} will be restored to {}.\n{}\nYou will lose: all later commits, including "
+                  "changes to roles and passwords; the rows of unlogged tables; and the replication slots, so "
+                  "subscribers and standby clusters must be reinitialized. The cluster's own subscriptions will be "
+                  "disabled.\nThe configuration, pg_hba.conf and your other files are not changed. The current data "
+                  "will be kept in {}.\nTo restore only one table, use --table instead.",
                   turn.reports.cluster_name, target_text(restore.aim), restore.aim.plan.value_or(WrittenPlan()).says,
                   restore.kept_in));
   if (!emptied.empty())
-    turn.warn(fmt::format(
-        "on {}, the data directory has lost its files, and gets those of the member that the backup was taken from. "
-        "Settings with which no server starts are listed there, in configuration-of-backup/left-out. "
-        "If pg_wal was a link, the WAL now comes into the data directory, and the former place stays as it is.",
-        fmt::join(emptied, ", ")));
+    turn.warn(
+        fmt::format("on {}, the data directory has lost its configuration files, and will get those of the member that "
+                    "was backed up. Settings that prevent a server from starting are omitted, and listed there in "
+                    "configuration-of-backup/left-out. If pg_wal was a symbolic link, WAL will now be written in the "
+                    "data directory, and the old location is not changed.",
+                    fmt::join(emptied, ", ")));
 }
 
-// A restore beside the cluster touches nothing of it, so all of that runs within the check, and ends the operation.
+// A restore to a temporary instance does not touch the cluster, so it runs within the check, and ends the operation.
 Rows restore_beside() {
   const auto announce = [](Turn& turn) {
     const Restore& restore = restore_of(turn);
@@ -77,10 +79,10 @@ Rows restore_beside() {
             const Reached& reached = restore_of(turn).reached = turn.result(step::kRestoreBeside);
             tell_where_to_look(turn);
             if (!reached.elsewhere.empty())
-              turn.say("It has made a dropped tablespace again where that was: " + reached.elsewhere);
+              turn.say("Recovery recreated a dropped tablespace at its original location: " + reached.elsewhere);
             turn.say(
-                fmt::format("When you are done, this stops the server and removes its files:\n  {{matriarch}} restore "
-                            "--beside {} --member {} --remove",
+                fmt::format("When you are done, stop the temporary instance and remove its files:\n  {{matriarch}} "
+                            "restore --beside {} --member {} --remove",
                             model::quoted_shell_word(restore_of(turn).aim.directory),
                             model::quoted_shell_word(restore_of(turn).member)));
             turn.end();
@@ -89,14 +91,14 @@ Rows restore_beside() {
 
 Rows remove_beside() {
   const auto announce = [](Turn& turn) {
-    turn.say(fmt::format("Stopping the server in {} on {}, and removing its files.", restore_of(turn).aim.directory,
-                         restore_of(turn).member));
+    turn.say(fmt::format("Stopping the temporary instance in {} on {}, and removing its files.",
+                         restore_of(turn).aim.directory, restore_of(turn).member));
     if (turn.operation.is_dry_run) turn.end();
   };
   return Rows{act("announce-removal", announce),
               ask(step::kRemoveBeside, kTheChosenMember, aim_of).then([](Turn& turn) {
                 const std::string left = turn.result(step::kRemoveBeside).kept_in;
-                turn.say(left.empty() ? "The directory is removed." : "The directory itself stays: " + left);
+                turn.say(left.empty() ? "The directory was removed." : "The directory itself was not removed: " + left);
                 turn.end();
               })}
       .when([](const Turn& turn) { return restore_of(turn).removes; });
@@ -131,8 +133,9 @@ void let_operator_look(Turn& turn) {
   if (turn.operation.finishes) return;
   tell_where_to_look(turn);
   turn.say("The cluster is down until you decide:\n  {matriarch} restore --finish\n  {matriarch} restore --rollback");
-  turn.say("A table that an open transaction was dropping or altering at the target stays locked until then.");
-  turn.await_decision("it waits for `restore --finish` or `restore --rollback`");
+  turn.say(
+      "If an open transaction was dropping or altering a table at the target, that table stays locked until then.");
+  turn.await_decision("waiting for `restore --finish` or `restore --rollback`");
 }
 
 Rows end_recovery() {
@@ -159,7 +162,7 @@ void tell_warnings(Turn& turn) {
   for (const std::string& warning : restore_of(turn).warnings) turn.warn(warning + ".");
 }
 
-// ---- back ----
+// ---- rollback ----
 
 bool has_way_back(const Operation& operation) {
   return !std::get<Restore>(operation.kind).may_be_promoted;
@@ -167,39 +170,45 @@ bool has_way_back(const Operation& operation) {
 
 void look_back(Turn& turn) {
   if (!has_way_back(turn.operation))
-    throw Failure("the new timeline has begun: `restore --finish` completes it. The data of before is in " +
-                  restore_of(turn).kept_in);
-  if (!turn.operation.trouble.cause.empty()) turn.say("That has failed. Going back:");
+    throw Failure(
+        "a rollback is no longer possible, because the new timeline has started. Complete the restore with `restore "
+        "--finish`. The previous data is in " +
+        restore_of(turn).kept_in);
+  if (!turn.operation.trouble.cause.empty()) turn.say("The step failed. Rolling back:");
   turn.end_steps();
 }
 
-// The first row waits for a stop that may still be under way, since a member runs one step at a time.
+// The first row waits for a stop that may still be in progress, since a member runs one step at a time.
 Rows start_old_primary() {
   return {ask(step::kAnswer, kThePrimary), start_old_primary_in_pause([](const Turn&) { return true; })};
 }
 
-// The standbys have not been touched, and the store knows who has which WAL.
+// The standbys have not been touched, and the store still has the members' WAL positions.
 Rows start_all() {
-  constexpr Whom kPrimaryOrAll{"the primary, or without it all", primary_or_all};
+  constexpr Whom kPrimaryOrAll{"the primary, or all members if it is excluded", primary_or_all};
   const auto had_primary = [](const Turn& turn) { return !turn.operation.without_primary; };
-  return {ask(step::kRelease, kTheStandbys).sparing(), release_to_lead(kPrimaryOrAll).when(had_primary),
-          ask(step::kRelease, kThePrimary).when(std::not_fn(had_primary)),
-          ask(step::kRemoveDiscarded, kThePrimary).or_warn("the restored files stay, and `doctor` names them: "),
-          await_streaming(kTheStandbys).when(had_primary)};
+  return {
+      ask(step::kRelease, kTheStandbys).sparing(), release_to_lead(kPrimaryOrAll).when(had_primary),
+      ask(step::kRelease, kThePrimary).when(std::not_fn(had_primary)),
+      ask(step::kRemoveDiscarded, kThePrimary).or_warn("could not remove the restored files, which `doctor` lists: "),
+      await_streaming(kTheStandbys).when(had_primary)};
 }
 
 void on_failure(Turn& turn, const std::string& failure) {
   if (turn.operation.goes_back() || !has_way_back(turn.operation)) return turn.stop(failure);
-  // No rollback by itself here: it would drop what was fetched, in favour of data that did not serve either.
+  // No automatic rollback here: it would discard the fetched files in favour of data that was not usable either.
   if (turn.operation.without_primary && restore_of(turn).has_moved_data)
-    return turn.stop(failure + "\nWhat was fetched stays. Before another target or backup: `restore --rollback`");
+    return turn.stop(
+        failure +
+        "\nThe files fetched so far are kept. To try another target or backup, first run `restore --rollback`");
   go_back_for(turn, failure);
 }
 
 void conclude(Turn& turn) {
   turn.say(turn.operation.goes_back()
-               ? "The restore was taken back."
-               : "The cluster is restored. The data of before stays until you remove it: " + restore_of(turn).kept_in);
+               ? "The restore was rolled back."
+               : "The cluster has been restored. The previous data is kept until you remove it: " +
+                     restore_of(turn).kept_in);
 }
 
 std::string command(const Operation& operation) {
@@ -220,16 +229,17 @@ std::vector<Stage> stages() {
     return has_primary(operation) && !operation.without_primary;
   };
   return {
-      {Way::kCheck, Phase::kCheck, "find the backup and the WAL, and see that every member can restore them", check()},
+      {Way::kCheck, Phase::kCheck, "find the backup and the WAL, and check that every member can restore them",
+       check()},
 
-      {kOn, Phase::kPause, "forbid a failover", forbid_failover()},
+      {kOn, Phase::kPause, "disable automatic failover", forbid_failover()},
       {kOn, Phase::kStop, "stop all servers", stop()},
-      {kOn, Phase::kHold, "take all members out of the cluster", hold_stopped_members()},
-      {kOn, Phase::kRestore, "keep the data of {primary} aside, and restore there", restore_primary()},
-      {kOn, Phase::kLook, "pause at the target", act("decide", let_operator_look)},
-      {kOn, Phase::kArchiver, "make sure that it stands there", ask(step::kMeasureEnd, kThePrimary, aim_of)},
-      {kOn, Phase::kEndRecovery, "begin a new timeline; from here on there is no rollback", end_recovery()},
-      {kOn, Phase::kReset, "erase the old positions from the store", {reset_store(same_system), end_pause()}},
+      {kOn, Phase::kHold, "hold all members, so that no server starts", hold_stopped_members()},
+      {kOn, Phase::kRestore, "move the data of {primary} aside, and restore the backup there", restore_primary()},
+      {kOn, Phase::kLook, "pause at the recovery target", act("decide", let_operator_look)},
+      {kOn, Phase::kArchiver, "verify that recovery is at the target", ask(step::kMeasureEnd, kThePrimary, aim_of)},
+      {kOn, Phase::kEndRecovery, "start a new timeline; a rollback is no longer possible after this", end_recovery()},
+      {kOn, Phase::kReset, "remove the old WAL positions from the store", {reset_store(same_system), end_pause()}},
       {kOn, Phase::kStartPrimary, "start {primary} as the primary", release_to_lead(kThePrimary)},
       {kOn,
        Phase::kRestoreStandbys,
@@ -240,22 +250,22 @@ std::vector<Stage> stages() {
        Phase::kStartStandbys,
        "start the standbys",
        {ask(step::kRelease, kTheStandbys), await_streaming(kTheStandbys)}},
-      {kOn, Phase::kArchiveKept, "archive the last WAL of the data of before",
+      {kOn, Phase::kArchiveKept, "archive the last WAL of the previous data",
        ask(step::kArchiveKeptWal, kThePrimary, aim_of)
-           .or_warn("the last moments before the restore are only in the kept data, not in the archive: ")},
+           .or_warn("the last WAL before the restore is only in the kept data, not in the archive: ")},
       {kOn, Phase::kBackup, "take a backup", {take_first_backup(), act("warn", tell_warnings)}},
       prepare_late_members(kOn, {keep_promoted_data(kTheLate), ask(step::kRestoreStandby, kTheLate, aim_of_standbys)}),
       late_members(kOn),
 
-      {Way::kTurning, Phase::kCheck, "see that the new timeline has not begun", act("look-back", look_back)},
+      {Way::kTurning, Phase::kCheck, "check that the new timeline has not started", act("look-back", look_back)},
 
       {kBack,
        Phase::kUndo,
-       "put the data of before back",
+       "put the previous data back",
        {ask(step::kUndoRestore, kThePrimary, aim_of), keep_promoted_data(kTheStandbys).sparing()},
        has_moved_data},
       {kBack, Phase::kStartPrimary, "start the primary", start_old_primary(), had_primary},
-      {kBack, Phase::kResume, "allow a failover", allow_failover()},
+      {kBack, Phase::kResume, "enable automatic failover", allow_failover()},
       {kBack, Phase::kStart, "start all members", start_all()},
       late_members(kBack),
   };
@@ -266,7 +276,8 @@ std::vector<Stage> stages() {
 
 void require_host_of_restore(const model::Cluster& cluster, const std::string& member) {
   if (const model::Member* primary = serving_primary(cluster); primary != nullptr && primary->name.text != member)
-    throw Failure("--member: a cluster that has a primary is restored on its host, " + primary->name.text);
+    throw Failure("--member: a cluster that has a primary must be restored on the primary, which is " +
+                  primary->name.text);
 }
 
 StateMachine restore_machine() {

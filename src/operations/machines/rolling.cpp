@@ -1,4 +1,4 @@
-// A rolling restart or minor upgrade: every member once, the primary last and by a switchover.
+// A rolling restart or minor upgrade: restarts every member once, and the primary last, by a switchover.
 #include "checks/protection.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
@@ -44,13 +44,13 @@ bool is_drained(const Turn& turn, const std::string& name) {
   return object_at(object_at(object_at(turn.configuration(), "matriarch"), "maintenance"), name).contains("booted_at");
 }
 
-// Why nothing may be restarted now. Who was there at the first look must be there still.
+// Why no member may be restarted now. Every member that was present at the first check must still be present.
 std::string doubt(const Turn& turn, const Seen& seen) {
   const checks::MemberFacts* leader = leader_in(turn, seen);
   if (model::modes_of(turn.cluster()).standby_cluster) {
-    if (leader == nullptr || !leader->live.has_positions) return "there is no standby leader that runs";
+    if (leader == nullptr || !leader->live.has_positions) return "there is no running standby leader";
   } else if (leader == nullptr || !leader->live.runs_as_primary()) {
-    return "there is no primary that takes writes";
+    return "there is no primary that accepts writes";
   }
   for (const std::string& name : rolling_of(turn).seen) {
     if (find(seen, name) == nullptr) return name + " has not come back";
@@ -58,20 +58,21 @@ std::string doubt(const Turn& turn, const Seen& seen) {
   for (const checks::MemberFacts& member : seen) {
     if (is_drained(turn, member.name)) return member.name + " is drained, and may go down at any moment";
     if (&member == leader) continue;
-    if (!member.live.there) return fmt::format("{} does not answer: {}", member.name, member.live.error);
-    if (!member.follows_as_meant()) return member.name + " does not stream";
+    if (!member.live.there) return fmt::format("{} is unreachable: {}", member.name, member.live.error);
+    if (!member.follows_as_meant()) return member.name + " is not streaming";
   }
-  // What follows, a step or the operator's next command, goes by the store. A member writes there a moment later.
+  // The next step, or the operator's next command, relies on the store, which a member updates a moment later.
   for (const checks::MemberFacts& member : seen) {
     const bool has_told = &member == leader ? serving_leader(turn.cluster()) != nullptr : member.stored.is_running();
-    if (!has_told) return fmt::format("the store does not say yet that {} runs", member.name);
+    if (!has_told) return fmt::format("the store does not show {} as running yet", member.name);
   }
   const bool is_synchronous = model::modes_of(turn.cluster()).synchronous != model::SynchronousMode::kOff;
-  return is_synchronous && seen.size() > 1 && turn.cluster().sync.voters.empty() ? "no standby is synchronous" : "";
+  return is_synchronous && seen.size() > 1 && turn.cluster().sync.voters.empty() ? "there is no synchronous standby"
+                                                                                 : "";
 }
 
-// Calls `take` once the cluster is whole. If it does not become so, the restart fails: what took one member down must
-// not take the next one down too.
+// Calls `take` once the cluster is healthy. If it does not become healthy, the restart fails: what took one member down
+// must not take the next one down too.
 Rows when_whole(void (*take)(Turn&, const Seen&)) {
   return look_at_members().then([take](Turn& turn) {
     const Seen seen = members_seen(turn);
@@ -80,7 +81,7 @@ Rows when_whole(void (*take)(Turn&, const Seen&)) {
     if (why.empty()) return take(turn, seen);
     if (turn.reports.waited >= kUntilWhole)
       throw Failure(fmt::format("stopped after {}{}: {}",
-                                rolling.current.empty() ? "the first look"
+                                rolling.current.empty() ? "the initial check"
                                 : rolling.hands_over    ? "the switchover from "
                                                         : "the restart of ",
                                 rolling.current, why));
@@ -90,7 +91,7 @@ Rows when_whole(void (*take)(Turn&, const Seen&)) {
   });
 }
 
-// The patience is for a trouble that was mended a moment ago: its member has to look again.
+// The short wait allows for a fault that was fixed a moment ago, and that its member has not checked again yet.
 Rows require_that_all_would_start() {
   const auto everybody = [](const Turn& turn) {
     Calls calls;
@@ -104,7 +105,7 @@ Rows require_that_all_would_start() {
       const std::string why = checks::why_would_not_start(name, checks::read_answer(of_a_matriarch, report.result));
       if (why.empty()) continue;
       if (turn.reports.waited < 3s) return turn.look_again(250ms);
-      throw Failure(why + ". `status` has the next step; when that is mended, run this again");
+      throw Failure(why + ". `status` shows what to do. When that is fixed, run this command again");
     }
   });
 }
@@ -128,18 +129,19 @@ void look_first(Turn& turn, const Seen& seen) {
     if (!since || !start || *start <= *since) rolling.started_before[member.name] = start_of(member);
   }
   for (const auto& lost : checks::lost_members(turn.cluster(), std::nullopt))
-    turn.say(lost.name + " is lost, and is left out");
+    turn.say(lost.name + " is down, and will be skipped");
   const std::int64_t major = leader_in(turn, seen)->live.server_version / 10000;
   if (!rolling.to.empty() && version_number(rolling.to) / 10000 != major)
-    throw Failure(fmt::format("this cluster runs PostgreSQL {}: another major version is no restart", major));
+    throw Failure(
+        fmt::format("this cluster runs PostgreSQL {}: use `upgrade-major` to change the major version", major));
   for (const checks::MemberFacts* member : due_members(turn, seen)) {
     rolling.plan.push_back((member == leader_in(turn, seen) && seen.size() > 1 ? "switch over from " : "restart ") +
                            member->name);
     if (turn.operation.is_dry_run) turn.say(fmt::format("{}. {}", rolling.plan.size(), rolling.plan.back()));
   }
   if (!rolling.plan.empty() && !turn.operation.is_dry_run) return;
-  const std::string how = rolling.to.empty() ? "" : fmt::format(": each runs {} or a later version", rolling.to);
-  turn.say(rolling.plan.empty() ? "every member is done already" + how : "nothing was changed");
+  const std::string how = rolling.to.empty() ? "" : fmt::format(": all run {} or later", rolling.to);
+  turn.say(rolling.plan.empty() ? "no member needs a restart" + how : "nothing was changed");
   turn.end();
 }
 
@@ -147,24 +149,24 @@ void require_done(const RollingRestart& rolling, const checks::MemberFacts& memb
   if (!has(rolling.done, member.name)) return;
   if (rolling.to.empty()) throw Failure(member.name + " was not restarted");
   throw Failure(
-      fmt::format("{} still runs PostgreSQL {}.{} after its restart: install the new version there, then give the same "
+      fmt::format("{} still runs PostgreSQL {}.{} after its restart: install the new version there, then run the same "
                   "command again",
                   member.name, member.live.server_version / 10000, member.live.server_version % 10000));
 }
 
-// A standby cannot start with lower limits than its primary has, and every member has started as one. So a lowered
-// limit is still pending after a rolling restart.
+// A standby cannot start with lower limits than its primary has, and every member has started as a standby. So a
+// lowered limit is still pending after a rolling restart.
 void tell_what_is_pending(Turn& turn, const checks::MemberFacts& leader) {
   if (!leader.live.document.contains("pending_restart")) return;
-  turn.warn(fmt::format(
-      "{0} still waits for a restart. A lowered max_connections or the like needs a restart of the primary in place, "
-      "which interrupts service:\n  {{matriarch}} restart {1} {0}\n  {{matriarch}} restart {1} --role replica "
-      "--pending",
-      leader.name, turn.reports.cluster_name));
+  turn.warn(
+      fmt::format("{0} still has a pending restart. Lowering max_connections or a similar limit requires restarting "
+                  "the primary without a switchover, which interrupts service:\n  {{matriarch}} restart {1} {0}\n  "
+                  "{{matriarch}} restart {1} --role replica --pending",
+                  leader.name, turn.reports.cluster_name));
   if (rolling_of(turn).to.empty()) turn.operation.ending.exit_code = 1;
 }
 
-// Who leads is looked at anew each time. A switchover restarts the old primary by itself.
+// The primary is determined again each time. A switchover also restarts the old primary.
 void choose_next(Turn& turn, const Seen& seen) {
   RollingRestart& rolling = rolling_of(turn);
   const auto due = due_members(turn, seen);
@@ -174,7 +176,7 @@ void choose_next(Turn& turn, const Seen& seen) {
   rolling.current = due.front()->name;
   rolling.hands_over = due.front() == leader_in(turn, seen) && seen.size() > 1;
   if (const std::string why = rolling.hands_over ? checks::why_no_standby_is_fit(seen, *due.front()) : ""; !why.empty())
-    throw Failure(fmt::format("no switchover from {}: {}", rolling.current, why));
+    throw Failure(fmt::format("cannot switch over from {}: {}", rolling.current, why));
   if (done > 0)
     turn.operation.news.seconds_left =
         1 + (turn.reports.now.time_since_epoch() / 1s - turn.operation.began) * std::ssize(due) / done;
@@ -195,14 +197,15 @@ Rows restart_member() {
     const Report& report = turn.reports.by_member.at(rolling.current);
     if (report.status == 503 && model::refusal_in(report.text) == model::ApiRefusal::kRestarting) return;
     if (report.status != 200)
-      throw Failure(fmt::format("the {} failed on {}: {}. `status` tells why; when it is mended, run this again",
-                                rolling.hands_over ? "switchover" : "restart", rolling.current, answer_text(report)));
+      throw Failure(
+          fmt::format("the {} failed on {}: {}. See `status` for the cause. When it is fixed, run this command again",
+                      rolling.hands_over ? "switchover" : "restart", rolling.current, answer_text(report)));
     rolling.done.push_back(rolling.current);
     turn.repeat_phase();
   });
 }
 
-// Is reached only if the member was restarting already, perhaps for an earlier driver. It waits, and looks again.
+// Reached only if the member was already restarting, perhaps for an earlier coordinator. Waits, and checks again.
 Rows await_earlier_restart() {
   return act("await-earlier-restart", [](Turn& turn) {
     if (turn.reports.waited < 2s)
@@ -213,15 +216,15 @@ Rows await_earlier_restart() {
 }
 
 void on_failure(Turn& turn, const std::string& failure) {
-  rolling_of(turn).done.clear();  // whoever is still due gets another try
+  rolling_of(turn).done.clear();  // members that are still due get another attempt
   turn.stop(failure);
 }
 
 void conclude(Turn& turn) {
-  turn.say("done: every member was restarted, and all standbys stream");
+  turn.say("done: every member was restarted, and all standbys are streaming");
 }
 
-// A minor upgrade goes on by the same command. A restart must be told when it began, to know who is done.
+// A minor upgrade is resumed by the same command. A restart must be told when it began, to know which members are done.
 std::string command(const Operation& operation) {
   const auto& rolling = std::get<RollingRestart>(operation.kind);
   if (!rolling.to.empty()) return "upgrade-minor --to " + rolling.to;
@@ -243,10 +246,10 @@ std::int64_t version_number(const std::string& text) {
 StateMachine rolling_machine() {
   using namespace rolling;
   return {
-      {{Way::kCheck, Phase::kCheck, "look at the members", {require_that_all_would_start(), when_whole(look_first)}},
+      {{Way::kCheck, Phase::kCheck, "check the members", {require_that_all_would_start(), when_whole(look_first)}},
        {.way = Way::kForward,
         .phase = Phase::kRoll,
-        .says = "restart the standbys one after the other, then switch over",
+        .says = "restart the standbys one at a time, then switch over",
         .rows = {when_whole(choose_next), require_that_all_would_start(), restart_member(), await_earlier_restart()},
         .begins_anew = true}},
       rolling::on_failure,

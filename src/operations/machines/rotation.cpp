@@ -21,7 +21,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A member may have to wait for its turn, its server and its disk.
+// A member may have to wait for earlier requests, its server and its disk.
 constexpr model::Milliseconds kForLogins = 15s;
 constexpr unsigned kNotSupported = 501;
 
@@ -37,7 +37,7 @@ std::string leader_of(const Turn& turn) {
   return turn.cluster().leader ? turn.cluster().leader->name.text : "";
 }
 
-// What that member has told of the user at the last look. Empty if it has no password for the user.
+// What the member reported about the user at the last poll. Empty if it has no password for the user.
 UserOfMember about(const Turn& turn, const std::string& member, const std::string& user) {
   const auto& users = turn.operation.unwritten.logins.at(member);
   return users.contains(user) ? users.at(user) : UserOfMember();
@@ -48,7 +48,7 @@ bool may_send_secrets(const Turn& turn, const std::string& name) {
 }
 
 Rows look() {
-  return call("look", "all members, also of the other site", [](const Turn& turn) {
+  return call("look", "all members, including those of the other site", [](const Turn& turn) {
     Calls calls;
     const Call call{"POST", "matriarch/logins", R"({"about":"passwords"})", kForLogins};
     for (const auto& entry : turn.cluster().members) calls[entry.first.text] = call;
@@ -58,7 +58,8 @@ Rows look() {
   });
 }
 
-// Keeps what the members have told of their users. Returns a line for each member that is silent, with the reason.
+// Stores what the members have reported about their users. Returns a line, with the reason, for each unreachable
+// member.
 Words note_logins(Turn& turn) {
   Rotation& rotation = rotation_of(turn);
   auto& logins = turn.operation.unwritten.logins;
@@ -72,13 +73,13 @@ Words note_logins(Turn& turn) {
     logins[name] = decode<std::map<std::string, UserOfMember>>(report.result);
     if (!has(rotation.taking_part, name)) rotation.taking_part.push_back(name);
   }
-  for (const std::string& name : checks::members_away(turn.cluster())) silent[name] = "it is away";
+  for (const std::string& name : checks::members_away(turn.cluster())) silent[name] = "it is down";
   for (const std::string& name : rotation.without) {
     silent.erase(name);
     silent.erase(model::slot_name_of(model::MemberName(name)));
   }
   for (const std::string& name : rotation.taking_part) {
-    if (!logins.contains(name)) silent.emplace(name, "it is away");
+    if (!logins.contains(name)) silent.emplace(name, "it is down");
   }
   Words lines;
   for (const auto& [name, why] : silent) lines.push_back(fmt::format("{}: {}", name, why));
@@ -91,14 +92,16 @@ void leave_to_operator(Turn& turn, const Words& reasons, bool all_try_both) {
   Rotation& rotation = rotation_of(turn);
   const std::string change = "On the primary, in psql: \\password USER", reload = ", then run: {matriarch} reload";
   rotation.obstacles = reasons;
-  rotation.by_hand = {change, "At once, on every node, set the user's password in postgresql.authentication" + reload};
+  rotation.by_hand = {
+      change, "Immediately afterwards, on every node, set the user's password in postgresql.authentication" + reload};
   if (all_try_both)
     rotation.by_hand = {
-        "On every node, put next_password: NEW beside the user's password in postgresql.authentication" + reload,
-        change, "Wait until every standby has replayed that: {matriarch} list",
+        "On every node, add next_password: NEW next to the user's password in postgresql.authentication" + reload,
+        change, "Wait until every standby has replayed the change: {matriarch} list",
         "On every node, set password: NEW and remove next_password" + reload +
-            " (a variable of the environment needs a restart of the service instead)"};
-  turn.say(fmt::format("Nothing was changed:\n  {}\nDo it by hand, in this order:", fmt::join(reasons, "\n  ")));
+            " (if the password is in an environment variable, restart the service instead)"};
+  turn.say(fmt::format("Nothing was changed:\n  {}\nRotate the passwords manually, in this order:",
+                       fmt::join(reasons, "\n  ")));
   for (std::size_t i = 0; i < rotation.by_hand.size(); ++i)
     turn.say(fmt::format("  {}. {}", i + 1, rotation.by_hand[i]));
   turn.operation.ending.exit_code = 1;
@@ -108,7 +111,7 @@ void leave_to_operator(Turn& turn, const Words& reasons, bool all_try_both) {
 Words chosen_users(const Turn& turn) {
   const auto& logins = turn.operation.unwritten.logins;
   if (!logins.contains(leader_of(turn)))
-    throw Failure("this needs the primary, and the cluster has none that takes part. Nothing was changed");
+    throw Failure("the cluster has no primary, or the primary is excluded. Nothing was changed");
   Texts meant;
   Words all;
   for (const auto& [name, user] : logins.at(leader_of(turn))) {
@@ -116,11 +119,11 @@ Words chosen_users(const Turn& turn) {
     meant[name] = name;
     all.push_back(name);
   }
-  if (all.empty()) throw Failure("no user of postgresql.authentication has a password");
+  if (all.empty()) throw Failure("no user in postgresql.authentication has a password");
   std::set<std::string> chosen;
   for (const std::string& word : rotation_of(turn).users) {
     if (!meant.contains(word))
-      throw Failure(fmt::format("choose among the cluster's own users with a password: {}", fmt::join(all, ", ")));
+      throw Failure(fmt::format("choose from the internal users that have a password: {}", fmt::join(all, ", ")));
     chosen.insert(meant.at(word));
   }
   return chosen.empty() ? all : Words(chosen.begin(), chosen.end());
@@ -130,17 +133,19 @@ Words obstacles(const Turn& turn) {
   std::set<std::string> found;
   for (const auto& [member, told] : turn.operation.unwritten.logins) {
     for (const std::string& user : rotation_of(turn).users) {
-      const std::string why = told.contains(user) ? told.at(user).obstacle : "its file has no password for " + user;
+      const std::string why =
+          told.contains(user) ? told.at(user).obstacle : "its configuration file has no password for " + user;
       if (!why.empty()) found.insert(fmt::format("{}: {}", member, why));
     }
     if (!may_send_secrets(turn, member))
-      found.insert(member +
-                   ": its API has no TLS, so the password would cross the network in clear (see --allow-plain-http)");
+      found.insert(
+          member +
+          ": its REST API does not use TLS, so the password would be sent unencrypted (see --allow-plain-http)");
   }
   return {found.begin(), found.end()};
 }
 
-// A standby of the operator or a backup tool would notice only at its next connection.
+// The user's own standby or a backup tool would notice the change only at its next connection.
 void mind_other_streams(const Turn& turn) {
   const Rotation& rotation = rotation_of(turn);
   std::set<std::string> others;
@@ -154,14 +159,14 @@ void mind_other_streams(const Turn& turn) {
     }
   }
   if (others.empty()) return;
-  const std::string text = fmt::format(
-      "others than members stream from this cluster, and need the new password too: {}", fmt::join(others, ", "));
+  const std::string text = fmt::format("these replication clients are not members, and need the new password too: {}",
+                                       fmt::join(others, ", "));
   if (renews_all(turn))
-    throw Failure(text + "\nNothing was changed. To end such a stream and lock it out, name it with --without NAME");
+    throw Failure(text + "\nNothing was changed. To disconnect such a client and lock it out, add --without NAME");
   if (!rotation.has_chosen_password)
-    throw Failure(
-        text +
-        "\nNothing was changed. Choose the password yourself, give it to them, and name it with --password-file");
+    throw Failure(text +
+                  "\nNothing was changed. Choose the password yourself, give it to those clients, and pass it with "
+                  "--password-file");
   turn.warn(text);
 }
 
@@ -173,24 +178,25 @@ void check(Turn& turn) {
   if (model::other_site_in(turn.configuration()).exists()) {
     if (renews_all(turn))
       throw Failure(
-          "the other site has the same secrets, and would be locked out. Part the two with `site forget`, renew the "
-          "secrets, and invite it anew");
-    if (!model::site_leads(turn.configuration())) throw Failure("run this at the site that has the primary");
+          "the other site uses the same secrets, and would be locked out. Remove it with `site forget`, rotate the "
+          "secrets, and invite it again");
+    if (!model::site_leads(turn.configuration())) throw Failure("run this command at the site that has the primary");
   }
   if (model::modes_of(turn.cluster()).standby_cluster)
-    return leave_to_operator(turn, {"a standby cluster has the passwords of the cluster that it follows"},
+    return leave_to_operator(turn, {"a standby cluster has the passwords of the cluster that it replicates from"},
                              !has_other_programs);
   if (has_other_programs) return leave_to_operator(turn, silent, false);
   if (!silent.empty())
     throw Failure(
-        fmt::format("a member that does not learn the new password would be locked out:\n  {}\nNothing was changed. "
-                    "Bring it back, or leave it to be mended by hand with --without NAME",
+        fmt::format("these members cannot receive the new password, and would be locked out:\n  {}\nNothing was "
+                    "changed. Bring them back, or exclude them with --without NAME and update them manually later",
                     fmt::join(silent, "\n  ")));
   rotation.fresh = rotation.users = chosen_users(turn);
   if (const Words found = obstacles(turn); !found.empty()) return leave_to_operator(turn, found, true);
   mind_other_streams(turn);
-  turn.say(fmt::format("New passwords for {}, on {}. Whatever else logs in as these users will need them too.",
-                       fmt::join(rotation.users, ", "), fmt::join(rotation.taking_part, ", ")));
+  turn.say(fmt::format(
+      "New passwords will be set for {}, on {}. Any other client that connects as these users will need them too.",
+      fmt::join(rotation.users, ", "), fmt::join(rotation.taking_part, ", ")));
 }
 
 // ---- the rotation ----
@@ -204,7 +210,7 @@ Words members_behind(Turn& turn) {
       return about(turn, entry.first, user).stored != about(turn, leader_of(turn), user).stored;
     };
     if (std::ranges::any_of(rotation_of(turn).users, differs))
-      lines.push_back(entry.first + ": it has not replayed the last change of a password");
+      lines.push_back(entry.first + ": it has not replayed the last password change");
   }
   return lines;
 }
@@ -217,11 +223,12 @@ Rows await_same_passwords() {
     if (turn.reports.waited < model::Milliseconds(rotation_of(turn).timeout_ms))
       return turn.look_again(std::clamp<model::Milliseconds>(turn.reports.waited, 50ms, 2s));
     turn.operation.ending.exit_code = 4;
-    throw Failure(fmt::format("not finished:\n  {}", fmt::join(behind, "\n  ")));
+    throw Failure(fmt::format("timed out waiting for the members:\n  {}", fmt::join(behind, "\n  ")));
   });
 }
 
-// Each request names the next_password that it expects. `asked` is empty for a user or member that has no part in it.
+// Each request names the next_password that it expects. `asked` returns an empty object for a user or member that is
+// not involved.
 Rows send(const char* step, std::string_view whom, const char* done,
           json::object (*asked)(const Turn&, const std::string& member, const std::string& user)) {
   const auto requests = [=](const Turn& turn) {
@@ -248,7 +255,7 @@ Rows send(const char* step, std::string_view whom, const char* done,
 
 // REQUIRES: all servers have the same passwords.
 Rows adopt() {
-  return send("adopt", "all members", "has dropped the old",
+  return send("adopt", "all members", "old password removed",
               [](const Turn& turn, const std::string& member, const std::string& user) {
                 const UserOfMember told = about(turn, member, user);
                 return told.server_has_next ? json::object{{"next", told.next}} : json::object();
@@ -261,7 +268,7 @@ void note_earlier_rotation(Turn& turn) {
     const auto was_stored = [&](const std::string& member) { return about(turn, member, user).server_has_next; };
     const auto member = std::ranges::find_if(rotation.taking_part, was_stored);
     if (member == rotation.taking_part.end()) continue;
-    turn.say(user + ": that finishes an earlier rotation");
+    turn.say(user + ": completed an earlier, unfinished rotation");
     if (!rotation.has_chosen_password ||
         node_files::mark_of(turn.operation.unwritten.secret) == about(turn, *member, user).next)
       std::erase(rotation.fresh, user);
@@ -269,7 +276,8 @@ void note_earlier_rotation(Turn& turn) {
 }
 
 Rows make_passwords() {
-  return order("make-passwords", "the driver", [](const Turn& turn) { return MakePasswords{rotation_of(turn).fresh}; })
+  return order("make-passwords", "the coordinator",
+               [](const Turn& turn) { return MakePasswords{rotation_of(turn).fresh}; })
       .then([](Turn& turn) {
         Unwritten& own = turn.operation.unwritten;
         own.passwords = decode<Texts>(turn.reports.by_member.at("").result);
@@ -282,8 +290,8 @@ json::object offer_to(const Turn& turn, const std::string& member, const std::st
   return {{"next", about(turn, member, user).next}, {"password", turn.operation.unwritten.passwords.at(user)}};
 }
 
-// The primary is asked first. If another command rotates at the same time, only the one that has
-// reached every member gets on.
+// The primary is asked first. If two commands rotate at the same time, only the one that has reached every member
+// continues.
 Rows offer() {
   const auto to_primary = [](const Turn& turn, const std::string& member, const std::string& user) {
     return member == turn.operation.primary ? offer_to(turn, member, user) : json::object();
@@ -291,11 +299,12 @@ Rows offer() {
   const auto to_standbys = [](const Turn& turn, const std::string& member, const std::string& user) {
     return member != turn.operation.primary ? offer_to(turn, member, user) : json::object();
   };
-  return {await_same_passwords(), make_passwords(), send("offer", "the primary", "knows old and new", to_primary),
-          send("offer", "the standbys", "knows old and new", to_standbys)};
+  return {await_same_passwords(), make_passwords(),
+          send("offer", "the primary", "has both the old and the new password", to_primary),
+          send("offer", "the standbys", "has both the old and the new password", to_standbys)};
 }
 
-// A member may have joined meanwhile, or the primary changed.
+// A member may have joined in the meantime, or the primary may have changed.
 void require_same_offer(Turn& turn) {
   for (const std::string& member : rotation_of(turn).taking_part) {
     for (const std::string& user : rotation_of(turn).fresh) {
@@ -311,14 +320,14 @@ Rows store() {
     return member == turn.operation.primary ? json::object{{"next", about(turn, member, user).next}} : json::object();
   };
   return {await_same_passwords(), act("same-offer", require_same_offer),
-          send("store", "the primary", "the database has the new", on_primary)};
+          send("store", "the primary", "password changed in the database", on_primary)};
 }
 
 void require_stored(Turn& turn) {
   for (const std::string& user : rotation_of(turn).fresh) {
     const UserOfMember told = about(turn, turn.operation.primary, user);
     if (!told.next.empty() && !told.server_has_next)
-      throw Failure("the primary has changed, and the new one has the old passwords");
+      throw Failure("the primary has changed, and the new primary still has the old passwords");
   }
 }
 
@@ -327,14 +336,15 @@ Rows adopt_stored() {
 }
 
 void on_failure(Turn& turn, const std::string& failure) {
-  turn.end(failure + "\nEvery member can still log in. Run the same command again to finish.");
+  turn.end(failure + "\nEvery member can still connect. Run the same command again to finish.");
 }
 
 void conclude(Turn& turn) {
-  turn.say("Success: the new passwords are in the nodes' files, below postgresql.authentication");
+  turn.say("Success: the new passwords are in the nodes' configuration files, under postgresql.authentication");
   for (const std::string& name : rotation_of(turn).without)
     turn.warn(name +
-              " is locked out until you copy each new password into its file, as next_password beside its old one");
+              " is locked out until you add each new password to its configuration file, as next_password next to the "
+              "old one");
 }
 
 std::vector<Stage> stages() {
@@ -343,7 +353,7 @@ std::vector<Stage> stages() {
   const auto is_chosen = [](const Operation& operation) {
     return std::get<Rotation>(operation.kind).has_chosen_password;
   };
-  return {{Way::kCheck, Phase::kCheck, "see that every member can learn a new password", check_logins()},
+  return {{Way::kCheck, Phase::kCheck, "check that every member can receive a new password", check_logins()},
           {kOn,
            Phase::kResume,
            "finish an earlier rotation",
@@ -351,9 +361,10 @@ std::vector<Stage> stages() {
            nullptr,
            true,
            is_chosen},
-          {kOn, Phase::kOffer, "give every member the new passwords beside the old", offer(), is_left, true, is_chosen},
-          {kOn, Phase::kStore, "change them in the database", store(), is_left, true},
-          {kOn, Phase::kAdopt, "let every member drop the old", adopt_stored(), is_left, true}};
+          {kOn, Phase::kOffer, "give every member the new passwords in addition to the old ones", offer(), is_left,
+           true, is_chosen},
+          {kOn, Phase::kStore, "change the passwords in the database", store(), is_left, true},
+          {kOn, Phase::kAdopt, "remove the old passwords from every member", adopt_stored(), is_left, true}};
 }
 
 }  // namespace
@@ -362,13 +373,13 @@ Rows check_logins() {
   return look().then(check);
 }
 
-// An earlier rotation is finished first, but its passwords are not kept: a removed host may have learnt them.
+// An earlier rotation is finished first, but its passwords are not kept: a removed host may know them.
 Rows change_passwords() {
   return {await_same_passwords(), adopt(), offer(), store(), adopt_stored()};
 }
 
 void require_safe_way(const Turn& turn, const std::string& member) {
-  if (!may_send_secrets(turn, member)) throw Failure(fmt::format("the API of {} has no TLS", member));
+  if (!may_send_secrets(turn, member)) throw Failure(fmt::format("the REST API of {} does not use TLS", member));
 }
 
 }  // namespace rotation

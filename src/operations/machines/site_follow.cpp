@@ -1,5 +1,6 @@
-// A site follows the other one again. Of the same system, its agents rewind or copy its members once they may. After a
-// major upgrade over there, every member is held, and gets a new copy with the new programs.
+// Makes a site replicate from the other site again. If both have the same system identifier, the agents rewind or
+// reinitialize this site's members once they are allowed to. After a major upgrade at the other site, every member is
+// held, and gets a new base backup with the new binaries.
 #include "operations/machines/downtime.hpp"
 #include "operations/machines/kinds.hpp"
 #include "operations/machines/site_pair.hpp"
@@ -29,12 +30,12 @@ void check_own_site(Turn& turn) {
   const model::OtherSite other = model::other_site_in(dynamic);
   const auto remote = turn.dynamic().standby_cluster;
   if (model::site_leads(dynamic))
-    throw Failure(other.exists() ? "this site leads. `site move` hands the primary over"
-                                 : "this cluster follows no other: `demote-cluster` names one");
+    throw Failure(other.exists() ? "this site has the primary. To move the primary to the other site, use `site move`"
+                                 : "this is not a standby cluster. To make it one, use `demote-cluster`");
   if (turn.dynamic().pause) throw Failure("this site is paused: resume it first");
   SiteFollow& follow = follow_of(turn);
   follow.source = remote ? Addresses{remote->host, remote->port} : addresses_of(other.members);
-  if (follow.source.hosts.empty()) throw Failure("standby_cluster names no host");
+  if (follow.source.hosts.empty()) throw Failure("standby_cluster has no host");
   note_present_members(turn);
   Operation& operation = turn.operation;
   for (const std::string& name : follow.without) operation.members.erase(name);
@@ -51,9 +52,10 @@ void check_own_site(Turn& turn) {
 void require_all_that_may_have_commits(Turn& turn) {
   for (const auto& lost : checks::lost_members(turn.cluster(), std::nullopt)) {
     if (follow_of(turn).had_primary && !has(follow_of(turn).without, lost.name))
-      throw Failure(fmt::format(
-          "{0} is away, and may have commits that no other member has. Start it, or give them up with --without {0}",
-          lost.name));
+      throw Failure(
+          fmt::format("{0} is down, and may have commits that no other member has. Start it, or discard those commits "
+                      "with --without {0}",
+                      lost.name));
   }
 }
 
@@ -71,8 +73,8 @@ Rows require_pair() {
           read_other_site(entry.second.result, model::other_site_in(turn.configuration()));
       } catch (const Forgotten&) {
         throw Failure(
-            "the other site has forgotten this one. Save what you need, `leave` on each host, and have it invited "
-            "anew");
+            "the other site has removed this site with `site forget`. Save any data that you need, run `leave` on each "
+            "host, and invite this site again");
       }
     }
   });
@@ -85,12 +87,12 @@ void find_primary(Turn& turn) {
     Words seen;
     for (const SeenServer& one : servers)
       seen.push_back(fmt::format("{}: {}", one.address, one.failure.empty() ? "a standby" : one.failure));
-    throw Failure(fmt::format("the other site has no primary to follow:\n  {}", fmt::join(seen, "\n  ")));
+    throw Failure(fmt::format("the other site has no primary to replicate from:\n  {}", fmt::join(seen, "\n  ")));
   }
   follow_of(turn).timeline = primary->timeline;
   if (primary->system_id == turn.cluster().initialize) return;
   if (!model::other_site_in(turn.configuration()).exists())
-    turn.warn(primary->address + " is another database system: make sure that it is the one that you mean");
+    turn.warn(primary->address + " has a different system identifier: make sure that it is the right cluster");
   follow_of(turn).system.system_id = primary->system_id;
 }
 
@@ -103,13 +105,13 @@ void note_programs(Turn& turn) {
     follow.bin_dirs[name] = found.bin_dirs;
   }
   turn.say(fmt::format(
-      "The other site runs another system, of PostgreSQL {}. The data of {} is deleted, and copied anew from there. "
-      "Until the first copy is complete, this site has none.",
+      "The other site has a different system identifier, and runs PostgreSQL {}. The data of {} will be deleted, and "
+      "replaced by a base backup from the other site. This site has no data until the first base backup is complete.",
       follow.to, joined(turn.operation.all(), ", ")));
   if (follow.had_primary)
     turn.warn(
-        "this site may have commits that the other one lacks, and they cannot be counted any more. So each member "
-        "keeps its data aside, and needs room for both");
+        "this site may have commits that the other site lacks, and they can no longer be counted. Each member "
+        "therefore keeps its old data, and needs disk space for both copies");
 }
 
 TrialOrder new_programs(const Turn& turn) {
@@ -122,8 +124,9 @@ Rows tell_own_commits(OwnCommitsOrder (*order)(const Turn&)) {
   return ask(step::kFindOwnCommits, kEverybody, order)
       .then([](Turn& turn) { turn.say(own_commits_in_words(turn.results(step::kFindOwnCommits))); })
       .otherwise([](Turn&, const std::string& failure) {
-        throw Failure(failure +
-                      "\nNothing was discarded. To give up whatever only that member has, name it with --without");
+        throw Failure(
+            failure +
+            "\nNothing was discarded. To discard any commits that only that member has, exclude it with --without");
       })
       .when([](const Turn& turn) { return follow_of(turn).may_have_own_commits && has_same_system(turn.operation); });
 }
@@ -143,7 +146,7 @@ Rows check() {
               .when([](const Turn& turn) { return has_other_system(turn.operation); })};
 }
 
-// ---- the same system ----
+// ---- the same system identifier ----
 
 json::object consent(const Turn& turn) {
   const model::OtherSite other = model::other_site_in(turn.configuration());
@@ -157,10 +160,10 @@ json::object consent(const Turn& turn) {
 }
 
 void require_following(Turn& turn) {
-  if (model::site_leads(turn.configuration())) throw Failure("this site has been promoted meanwhile");
+  if (model::site_leads(turn.configuration())) throw Failure("this site has been promoted in the meantime");
 }
 
-// Its key alone may be from before the change.
+// A member's key in the store may be from before the change, so each member is asked directly.
 Rows await_members() {
   return look_at_members().then([](Turn& turn) {
     Words behind;
@@ -171,14 +174,14 @@ Rows await_members() {
     }
     if (behind.empty() && turn.cluster().leader) return;
     require_following(turn);
-    turn.operation.doing = "waiting until these stream: " + joined(behind, ", ");
+    turn.operation.doing = "waiting for these members to stream: " + joined(behind, ", ");
     if (turn.reports.waited < 10min) return turn.look_again(250ms);
     turn.operation.ending.exit_code = 4;
-    turn.end(fmt::format("{} after ten minutes. Their agents go on: see `status`", turn.operation.doing));
+    turn.end(fmt::format("still {} after ten minutes. Their agents keep trying: see `status`", turn.operation.doing));
   });
 }
 
-// ---- another system ----
+// ---- a different system identifier ----
 
 UpgradeOrder copy_order(const Turn& turn) {
   const Operation& operation = turn.operation;
@@ -187,12 +190,12 @@ UpgradeOrder copy_order(const Turn& turn) {
       follow_of(turn).system};
 }
 
-// Whoever holds the leader key need not have the most.
+// The holder of the leader key does not necessarily have the most WAL, so every member keeps its data.
 Rows keep_former_data() {
   return ask(step::kKeepUpgradedData, kEverybody, copy_order)
       .then([](Turn& turn) {
         for (const auto& [name, data] : turn.results(step::kKeepUpgradedData))
-          turn.say(fmt::format("The former data of {} is in {}", name, data.kept_in));
+          turn.say(fmt::format("The previous data of {} is in {}", name, data.kept_in));
       })
       .when([](const Turn& turn) { return follow_of(turn).had_primary; });
 }
@@ -200,12 +203,13 @@ Rows keep_former_data() {
 void await_leader(Turn& turn) {
   const model::Member* leader = turn.cluster().leader_member();
   if (leader != nullptr && leader->replication_state == "streaming") return;
-  if (turn.reports.waited > 5min) throw Failure("the first copy does not stream: `why` tells what it waits for");
+  if (turn.reports.waited > 5min)
+    throw Failure("the first reinitialized member is not streaming: run `why` for the reason");
   turn.look_again();
 }
 
 Rows enrol() {
-  return ask(step::kEnrolUpgraded, kThePrimary).or_warn("its backups will fail: ").when([](const Turn& turn) {
+  return ask(step::kEnrolUpgraded, kThePrimary).or_warn("this site's backups will fail: ").when([](const Turn& turn) {
     return !turn.dynamic().backup.stanza.empty();
   });
 }
@@ -214,42 +218,44 @@ std::vector<Stage> stages() {
   constexpr Way kOn = Way::kForward;
   const auto keep = [](const Turn& turn) { return OwnCommitsOrder{follow_of(turn).source, true}; };
   const auto new_system = [](const Turn& turn) { return NewSystem{follow_of(turn).system.system_id}; };
-  return {{Way::kCheck, Phase::kCheck, "find the primary of the other site, and what only this one has", check()},
-          {kOn, Phase::kKeep, "keep the WAL that only this site has", tell_own_commits(keep), has_same_system},
-          {kOn,
-           Phase::kConfigure,
-           "let the members discard what the other site lacks",
-           {act("still-follows", require_following), patch_configuration("follow", consent)}},
-          {kOn, Phase::kPause, "forbid a failover", forbid_failover(), has_other_system},
-          {kOn,
-           Phase::kHold,
-           "stop all servers, and take the members out of the cluster",
-           {ask(step::kStop, kEverybody, stop_order), hold_members()},
-           has_other_system},
-          {kOn, Phase::kExchange, "keep the data aside, if it may have commits of its own", keep_former_data(),
-           has_other_system},
-          {kOn,
-           Phase::kReset,
-           "tell the store of the new system",
-           {reset_store(new_system), end_pause()},
-           has_other_system},
-          {kOn, Phase::kEmpty, "copy {primary} from the other site",
-           ask(step::kCopyFromPrimary, kThePrimary, copy_order), has_other_system},
-          {kOn,
-           Phase::kStartPrimary,
-           "start {primary}",
-           {ask(step::kRelease, kThePrimary), act("await-leader", await_leader)},
-           has_other_system},
-          {kOn, Phase::kCopy, "copy the other members from it", ask(step::kCopyFromPrimary, kTheStandbys, copy_order),
-           has_other_system},
-          {kOn, Phase::kStartStandbys, "start them", ask(step::kRelease, kTheStandbys), has_other_system},
-          {kOn, Phase::kJudge, "wait until every member streams", await_members()},
-          {kOn, Phase::kEnrol, "tell this site's repository of the new system", enrol(), has_other_system},
-          {Way::kTurning, Phase::kLook, "there is none",
-           act("refuse", [](Turn&) { throw Failure("what is discarded cannot be brought back"); })}};
+  return {
+      {Way::kCheck, Phase::kCheck, "find the other site's primary, and the commits that only this site has", check()},
+      {kOn, Phase::kKeep, "save the WAL that only this site has", tell_own_commits(keep), has_same_system},
+      {kOn,
+       Phase::kConfigure,
+       "allow the members to discard WAL that the other site lacks",
+       {act("still-follows", require_following), patch_configuration("follow", consent)}},
+      {kOn, Phase::kPause, "disable automatic failover", forbid_failover(), has_other_system},
+      {kOn,
+       Phase::kHold,
+       "stop all servers, and hold the members",
+       {ask(step::kStop, kEverybody, stop_order), hold_members()},
+       has_other_system},
+      {kOn, Phase::kExchange, "move the data aside, if it may have commits that the other site lacks",
+       keep_former_data(), has_other_system},
+      {kOn,
+       Phase::kReset,
+       "write the new system identifier to the store",
+       {reset_store(new_system), end_pause()},
+       has_other_system},
+      {kOn, Phase::kEmpty, "reinitialize {primary} from the other site",
+       ask(step::kCopyFromPrimary, kThePrimary, copy_order), has_other_system},
+      {kOn,
+       Phase::kStartPrimary,
+       "start {primary}",
+       {ask(step::kRelease, kThePrimary), act("await-leader", await_leader)},
+       has_other_system},
+      {kOn, Phase::kCopy, "reinitialize the other members from it",
+       ask(step::kCopyFromPrimary, kTheStandbys, copy_order), has_other_system},
+      {kOn, Phase::kStartStandbys, "start the other members", ask(step::kRelease, kTheStandbys), has_other_system},
+      {kOn, Phase::kJudge, "wait until every member is streaming", await_members()},
+      {kOn, Phase::kEnrol, "register the new system identifier in this site's repository", enrol(), has_other_system},
+      {Way::kTurning, Phase::kLook, "no rollback is possible", act("refuse", [](Turn&) {
+         throw Failure("a rollback is not possible, because discarded data cannot be recovered");
+       })}};
 }
 
-// Members that are held must not be left so.
+// Held members must not be left held, so the operation stops and can be resumed.
 void on_failure(Turn& turn, const std::string& failure) {
   if (has_other_system(turn.operation))
     turn.stop(failure);
@@ -262,7 +268,7 @@ void on_failure(Turn& turn, const std::string& failure) {
 
 StateMachine site_follow_machine() {
   return {site_follow::stages(), site_follow::on_failure,
-          [](Turn& turn) { turn.say("Success: this site follows the other one."); },
+          [](Turn& turn) { turn.say("Success: this site is replicating from the other site."); },
           [](const Operation&) { return std::string(kSiteFollow); }, [](const Operation&) { return false; }};
 }
 

@@ -48,7 +48,7 @@ checks::Answered answer_of(const Turn& turn, const std::string& member) {
 
 // ---- the other site's store ----
 
-// A member that is gone would cost each look its whole timeout, so all are asked only after one has failed.
+// A member that is down would cost each poll its whole timeout, so all members are asked only after one has failed.
 Rows look() {
   return call("look", "the other site", [](const Turn& turn) {
     Words names;
@@ -59,7 +59,7 @@ Rows look() {
   });
 }
 
-// For the `then` of look(). Throws Failure if nobody has shown it.
+// For the `then` of look(). Throws Failure if no member has returned the other site's state.
 model::Cluster seen_site(Turn& turn) {
   Words silences;
   move_of(turn).via.clear();
@@ -73,10 +73,10 @@ model::Cluster seen_site(Turn& turn) {
     move_of(turn).via = name;
     return theirs;
   }
-  throw Failure("the other site does not answer. " + joined(silences, "; "));
+  throw Failure("the other site is unreachable. " + joined(silences, "; "));
 }
 
-// It succeeds only if that configuration is still as the last look has shown it.
+// The write succeeds only if the other site's configuration is unchanged since the last look().
 Rows write_there(std::string name, json::object (*patch)(const Turn&)) {
   return call(std::move(name), "the other site", [patch](const Turn& turn) {
     const json::object& seen = turn.operation.unwritten.configuration_of_other_site;
@@ -94,7 +94,7 @@ bool was_written(const Turn& turn) {
 // ---- the check ----
 
 void check_own_site(Turn& turn) {
-  if (!other_site(turn).exists()) throw Failure("this cluster has no other site: `invite --second-site` makes one");
+  if (!other_site(turn).exists()) throw Failure("this cluster has no DR site: set one up with `invite --second-site`");
   if (!model::site_leads(turn.configuration())) throw Failure("this site does not have the primary");
   if (turn.dynamic().pause) throw Failure("this site is paused: resume it first");
   note_running_members(turn);
@@ -104,8 +104,10 @@ void judge_slots(Turn& turn) {
   const ServerFacts facts = turn.result(step::kDescribeForUpgrade);
   if (facts.logical_slots.empty()) return;
   const std::string text =
-      "the other site lacks these logical slots, whose consumers must begin anew: " + joined(facts.logical_slots, ", ");
-  if (!move_of(turn).may_lose_slots) throw Failure(text + "\nNothing was changed. To go on, add --accept-loss");
+      "the other site does not have these logical slots, so their consumers will have to be reinitialized: " +
+      joined(facts.logical_slots, ", ");
+  if (!move_of(turn).may_lose_slots)
+    throw Failure(text + "\nNothing was changed. To continue anyway, add --accept-loss");
   turn.warn(text);
 }
 
@@ -122,30 +124,32 @@ void judge_other_site(Turn& turn) {
   move.term = model::other_site_in(dynamic).term;
   if (obstacle.empty() &&
       (move.term < other_site(turn).term || !shared_keys_changed(dynamic, turn.configuration()).empty()))
-    obstacle = "it has not learnt the latest configuration";
-  // All of that passes within moments after a change.
+    obstacle = "it has not received the latest configuration";
+  // These obstacles disappear within moments after a change, so wait briefly.
   if (!obstacle.empty() && turn.reports.waited < kForReplay) return turn.look_again(250ms);
   if (!obstacle.empty())
-    throw Failure(fmt::format("the other site cannot take over: {}. Nothing was changed", obstacle));
+    throw Failure(fmt::format("the other site cannot be promoted: {}. Nothing was changed", obstacle));
   move.followers = {theirs.leader_member()->name.text};
   for (const auto& [name, member] : theirs.members) {
     if (!theirs.is_led_by(name) && member.replication_state == "streaming") move.followers.push_back(name.text);
   }
-  turn.say(fmt::format("The primary moves from {} to {}. Sessions end, and commits wait until then.",
-                       turn.operation.primary, move.followers.front()));
   turn.say(
-      "Applications need a connection string with both sites, as `{matriarch} dsn --for app` prints it. The routers "
-      "and the virtual IP of a site lead only to that site.");
+      fmt::format("The primary will move from {} to {}. Sessions will be terminated, and writes are unavailable until "
+                  "the move is complete.",
+                  turn.operation.primary, move.followers.front()));
+  turn.say(
+      "Applications need a connection string that lists both sites, as printed by `{matriarch} dsn --for app`. A "
+      "site's routers and virtual IP reach only that site.");
   if (model::text_at(model::object_at(model::object_at(dynamic, "matriarch"), "backup"), "stanza").empty() &&
       !turn.dynamic().backup.stanza.empty())
-    turn.warn("the other site takes no backups: run `backup setup` there");
+    turn.warn("backups are not set up at the other site: run `backup setup` there");
 }
 
 Rows check() {
   const auto require_login = [](Turn& turn) {
     const Report& report = turn.reports.by_member.begin()->second;
     if (report.status != 200 && report.status != 409)
-      throw Failure("the other site takes no change from this one: " + answer_text(report));
+      throw Failure("the other site rejects configuration changes from this site: " + answer_text(report));
   };
   // A member of an earlier release lacks the step, and would not keep the site closed.
   return {act("members", check_own_site),
@@ -160,13 +164,13 @@ Rows check() {
 
 void require_same_primary(const Turn& turn) {
   if (!turn.cluster().is_led_by(model::MemberName(turn.operation.primary)))
-    throw Failure(turn.operation.primary + " has lost the lead");
+    throw Failure(turn.operation.primary + " no longer holds the leader lock");
 }
 
-// A primary that is silent is not waited for: the site opens again, and replaces it.
+// An unreachable primary is not waited for: the site reopens, and replaces it.
 void require_answer(Turn& turn) {
   const Report& report = turn.reports.by_member.at(turn.operation.primary);
-  if (report.outcome == Report::Outcome::kUnderWay) throw Failure(turn.operation.primary + " does not answer");
+  if (report.outcome == Report::Outcome::kUnderWay) throw Failure(turn.operation.primary + " is unreachable");
   if (report.outcome == Report::Outcome::kFailed)
     throw Failure(turn.operation.primary + ": " + first_line(report.text));
 }
@@ -176,7 +180,8 @@ Rows ask_primary(std::string name, const char* endpoint) {
               [endpoint](const Turn& turn) { return each_gets({turn.operation.primary}, endpoint); });
 }
 
-// The leader there is needed. The others get a moment, so that its loss would not leave the site without a candidate.
+// The other site's leader must catch up. Its other members get a moment to do so, so that losing the leader would not
+// leave that site without a candidate.
 Rows await_replay(model::Lsn (*position)(const Turn&), const char* what) {
   const auto calls = [](const Turn& turn) { return each_gets(move_of(turn).followers, "patroni"); };
   return call("await-replay", "the other site", calls).then([position, what](Turn& turn) {
@@ -195,7 +200,7 @@ Rows await_replay(model::Lsn (*position)(const Turn&), const char* what) {
 Rows prepare() {
   const auto note_position = [](Turn& turn) {
     const checks::Answered primary = answer_of(turn, turn.operation.primary);
-    if (!primary.runs_as_primary()) throw Failure(turn.operation.primary + " does not run as the primary any more");
+    if (!primary.runs_as_primary()) throw Failure(turn.operation.primary + " is no longer running as the primary");
     move_of(turn).written = primary.location;
     move_of(turn).timeline = primary.timeline.value_or(0);
   };
@@ -209,14 +214,15 @@ json::object closing(const Turn& turn) {
   return patch_of_other_site({{"closed", name_of(Closed::kMoving)}});
 }
 
-// Until then its control file may tell of an earlier stop.
+// Until the primary begins to stop, its control file may describe an earlier shutdown.
 void await_closing(Turn& turn) {
   require_same_primary(turn);
   const json::object& status = turn.reports.by_member.at(turn.operation.primary).result;
   if (model::text_at(model::object_at(status, "task"), "kind") == "demote" ||
       model::text_at(model::object_at(status, "verdict"), "rule") == "down-for-other-site")
     return;
-  if (turn.reports.waited > kForReplay) throw Failure(turn.operation.primary + " does not stop its server");
+  if (turn.reports.waited > kForReplay)
+    throw Failure(turn.operation.primary + " has not begun to shut down PostgreSQL");
   turn.look_again(2ms);
 }
 
@@ -224,7 +230,8 @@ void note_last_checkpoint(Turn& turn) {
   require_answer(turn);
   require_same_primary(turn);
   const LastCheckpoint last = turn.result(step::kAwaitLastCheckpoint);
-  if (last.timeline != move_of(turn).timeline) throw Failure(turn.operation.primary + " has been promoted anew");
+  if (last.timeline != move_of(turn).timeline)
+    throw Failure(turn.operation.primary + " has been promoted again, and is on another timeline");
   turn.operation.checkpoint = last.lsn;
 }
 
@@ -234,7 +241,7 @@ model::Lsn after_checkpoint(const Turn& turn) {
 
 void release(Turn& turn) {
   if (other_site(turn).closed != Closed::kMoving || turn.dynamic().pause)
-    throw Failure("this site has been opened, paused or superseded meanwhile");
+    throw Failure("this site has been reopened, paused or superseded in the meantime");
   move_of(turn).is_released = true;
 }
 
@@ -243,11 +250,11 @@ Rows close() {
           patch_configuration("close", closing),
           ask_primary("await-closing", "matriarch/status").then(await_closing),
           ask(step::kAwaitLastCheckpoint, kThePrimary).whatever_comes().then(note_last_checkpoint),
-          await_replay(after_checkpoint, "the last checkpoint"),
+          await_replay(after_checkpoint, "the shutdown checkpoint"),
           act("release", release)};
 }
 
-// ---- after it ----
+// ---- after the release ----
 
 json::object following(const Turn& turn) {
   const model::OtherSite other = other_site(turn);
@@ -268,13 +275,15 @@ void wait_for_other_site(Turn& turn, const std::string& why) {
   turn.look_again(100ms);
   if (now_in_ms(turn) < move_of(turn).closed_ms + 15s / 1ms) return;
   turn.look_again(1s);
-  turn.operation.doing = fit_for_record("this site is read-only, and goes on when the other one can be told: " + why);
+  turn.operation.doing =
+      fit_for_record("this site is read-only, and the move continues when the other site can be promoted: " + why);
   if (!turn.operation.offers.empty()) return;
-  turn.say(turn.operation.doing + "\n`{matriarch} status` shows the choices.");
+  turn.say(turn.operation.doing + "\n`{matriarch} status` shows your options.");
   turn.operation.ending.exit_code = 4;
   turn.operation.offers = {
-      {"promote-cluster --accept-loss", "only if the other site is lost for good: it may have been promoted"},
-      {"site move --rollback", "opens this site again, if the other one answers and has not been promoted"}};
+      {"promote-cluster --accept-loss", "only if the other site is permanently lost: it may have been promoted"},
+      {"site move --rollback",
+       "makes this site writable again, if the other site is reachable and has not been promoted"}};
 }
 
 void stop_waiting(Turn& turn) {
@@ -291,7 +300,7 @@ void note_take_over(Turn& turn) {
 void judge_before_telling(Turn& turn) {
   if (model::site_leads(turn.configuration())) {
     stop_waiting(turn);
-    return turn.end("this site has been promoted by hand");
+    return turn.end("this site has been promoted manually");
   }
   json::object theirs;
   try {
@@ -300,7 +309,7 @@ void judge_before_telling(Turn& turn) {
     return wait_for_other_site(turn, silence.what());
   }
   if (model::site_leads(theirs)) return note_take_over(turn);
-  if (has_renounced(turn, theirs)) throw Failure("the other site has renounced");
+  if (has_renounced(turn, theirs)) throw Failure("the promotion of the other site has been cancelled");
 }
 
 json::object promotion(const Turn& turn) {
@@ -327,16 +336,16 @@ void await_new_primary(Turn& turn) {
     if (const model::Member* primary = serving_primary(theirs)) {
       const model::Milliseconds pause(now_in_ms(turn) - move_of(turn).closed_ms);
       return turn.say(
-          fmt::format("{} is the primary, {} after the stop began.", primary->name, checks::seconds_text(pause)));
+          fmt::format("{} is the primary, {} after the shutdown began.", primary->name, checks::seconds_text(pause)));
     }
   } catch (const Failure&) {  // NOLINT(bugprone-empty-catch): it is asked again
   }
   if (turn.reports.waited < 1min) return turn.look_again(20ms);
   turn.operation.ending.exit_code = 4;
-  turn.end("the other site has taken over, but no primary is seen there after a minute: see `status` at that site");
+  turn.end("the other site has been promoted, but has no running primary after a minute: see `status` at that site");
 }
 
-// ---- back ----
+// ---- rollback ----
 
 void judge_way_back(Turn& turn) {
   const bool has_asked_all = move_of(turn).via.empty();
@@ -345,9 +354,10 @@ void judge_way_back(Turn& turn) {
     theirs = seen_site(turn).configuration();
   } catch (const Failure& silence) {
     if (!has_asked_all) return turn.look_again(10ms);
-    throw Failure(fmt::format("it may have been promoted, and {}", silence.what()));
+    throw Failure(fmt::format("the promotion may already have happened, and {}", silence.what()));
   }
-  if (model::site_leads(theirs)) throw Failure("the other site has taken over: `site move` brings the primary back");
+  if (model::site_leads(theirs))
+    throw Failure("the other site has already been promoted: run `site move` there to bring the primary back");
   if (has_renounced(turn, theirs)) turn.leave_phase();
 }
 
@@ -355,7 +365,8 @@ Rows make_it_renounce() {
   const auto next_term = [](const Turn& turn) { return patch_of_other_site({{"term", move_of(turn).term + 2}}); };
   const auto require_written = [](Turn& turn) {
     if (!was_written(turn))
-      throw Failure("the other site has not renounced: " + answer_text(turn.reports.by_member.begin()->second));
+      throw Failure("could not cancel the promotion of the other site: " +
+                    answer_text(turn.reports.by_member.begin()->second));
   };
   return Rows{look().then(judge_way_back), write_there("renounce", next_term).then(require_written)}.when(
       [](const Turn& turn) { return move_of(turn).is_released; });
@@ -364,18 +375,19 @@ Rows make_it_renounce() {
 json::object opening(const Turn& turn) {
   const model::OtherSite other = other_site(turn);
   if (other.closed == Closed::kMoving) return patch_of_other_site({{"closed", nullptr}});
-  // A higher term is of a promotion that the other site has had since.
+  // A higher term means that the other site has been promoted since.
   if (!move_of(turn).is_released || other.term != move_of(turn).term + 1) return {};
   return {{"standby_cluster", nullptr}};
 }
 
-// The key of a primary that is stopping may still say that it serves.
+// The key of a primary that is shutting down may still show it as running.
 Rows await_primary() {
   const auto ask_leader = [](const Turn& turn) { return each_gets(whoever_leads(turn), "primary"); };
-  return call("await-primary", "whoever leads", ask_leader).then([](Turn& turn) {
+  return call("await-primary", "the current primary", ask_leader).then([](Turn& turn) {
     if (std::ranges::any_of(turn.reports.by_member, [](const auto& one) { return one.second.status == 200; })) return;
     if (turn.reports.waited < 1min && model::site_leads(turn.configuration())) return turn.look_again(100ms);
-    turn.end(turn.operation.trouble.cause + "\nThe move is called off, but no primary serves here: see `status`");
+    turn.end(turn.operation.trouble.cause +
+             "\nThe move was cancelled, but this site has no running primary: see `status`");
   });
 }
 
@@ -389,7 +401,7 @@ void on_failure(Turn& turn, const std::string& failure) {
 
 void conclude(Turn& turn) {
   turn.say(turn.operation.goes_back() ? "The primary stays at this site."
-                                      : "Success: the other site has the primary, and every commit.");
+                                      : "Success: the other site now has the primary, and no commit was lost.");
 }
 
 std::vector<Stage> stages() {
@@ -398,19 +410,21 @@ std::vector<Stage> stages() {
     const model::Member* leader = turn.cluster().leader_member();
     return leader != nullptr && leader->replication_state == "streaming";
   };
-  const auto warn = [](Turn& turn) { turn.warn("the former site does not stream yet: see `status` there"); };
-  return {{Way::kCheck, Phase::kCheck, "see that the other site could take over", check(), nullptr, true},
-          {kOn, Phase::kCheckpoint, "write a checkpoint while {primary} serves, and let the other site catch up",
-           prepare()},
-          {kOn, Phase::kStop, "stop {primary}, and see its last checkpoint at the other site", close()},
+  const auto warn = [](Turn& turn) { turn.warn("the former primary site is not streaming yet: see `status` there"); };
+  return {{Way::kCheck, Phase::kCheck, "check that the other site can be promoted", check(), nullptr, true},
+          {kOn, Phase::kCheckpoint, "run a checkpoint on {primary}, and let the other site catch up", prepare()},
+          {kOn, Phase::kStop, "stop {primary}, and wait for the other site to replay its shutdown checkpoint", close()},
           {kOn, Phase::kCross, "become a standby cluster, and promote the other site", tell(), nullptr, true},
           {kOn,
            Phase::kStart,
-           "wait for the new primary, and follow it",
+           "wait for the new primary, and replicate from it",
            {look().then(await_new_primary), await("await-streaming", follows, 1min, warn)}},
-          {Way::kTurning, Phase::kLook, "after the release: make the other site renounce", make_it_renounce(), nullptr,
-           true},
-          {Way::kBack, Phase::kUndo, "open this site again", {patch_configuration("open", opening), await_primary()}}};
+          {Way::kTurning, Phase::kLook, "if the primary role was released, cancel the other site's promotion",
+           make_it_renounce(), nullptr, true},
+          {Way::kBack,
+           Phase::kUndo,
+           "make this site writable again",
+           {patch_configuration("open", opening), await_primary()}}};
 }
 
 }  // namespace

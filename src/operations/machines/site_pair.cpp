@@ -26,7 +26,7 @@ void erase_keys(json::object* section, std::initializer_list<const char*> keys) 
   for (const char* key : keys) section->erase(key);
 }
 
-// ---- what is the same at both ----
+// ---- settings that both sites share ----
 
 // Each site has an archive of its own.
 bool is_of_archive(std::string_view parameter) {
@@ -71,7 +71,7 @@ void take_shared_values(json::object& own, const json::object& theirs) {
   for (const auto& [path, value] : wanted) set_value(own, path, value);
 }
 
-// A site that does not accept our login shows masks in place of its secrets.
+// A site that does not accept our credentials masks its secrets in the reply.
 void take_shared_values_without_masks(json::object& own, const json::object& theirs) {
   json::object wanted = own;
   take_shared_values(wanted, theirs);
@@ -103,8 +103,8 @@ json::array lines_for(const std::set<std::string>& hosts, const model::PostgresS
   return lines;
 }
 
-// The lines that `create` writes let the members of both sites in. A list without them, or one that rejects somebody,
-// gets lines for their hosts.
+// The lines that `create` writes admit the members of both sites. A list that lacks them, or has a `reject` line, gets
+// lines for the members' hosts.
 void let_sites_in(json::object& dynamic, const std::set<std::string>& hosts, const model::PostgresSettings& users) {
   json::object* shared = model::section_at(dynamic, "postgresql");
   if (shared == nullptr) return;
@@ -145,7 +145,7 @@ std::set<std::string> hosts_of_both(const model::Cluster& own, const model::Othe
   return hosts;
 }
 
-// ---- who leads ----
+// ---- which site has the primary ----
 
 bool moves(const model::Cluster& cluster) {
   const json::object& record = cluster.operation.document;
@@ -153,7 +153,7 @@ bool moves(const model::Cluster& cluster) {
 }
 
 void forget_what_is_over(const model::Cluster& own, model::OtherSite& other) {
-  // A driver that was replaced may still close a site whose move has ended.
+  // A coordinator that was replaced may still close a site whose move has ended.
   if (model::modes_of(own).standby_cluster || (other.closed == Closed::kMoving && !moves(own)))
     other.closed = Closed::kNo;
   const model::Member* primary = serving_primary(own);
@@ -169,7 +169,7 @@ void learn(const model::Cluster& own, const model::Cluster& theirs, model::Other
   if (!model::modes_of(own).standby_cluster) other.closed = Closed::kSuperseded;
 }
 
-// In a pause no agent stops a server. The pause of an operation ends with that.
+// No agent stops a server during a pause. A pause that belongs to an operation ends with that operation.
 void end_pause_of_second_primary(const model::Cluster& own, json::object& wanted) {
   if (model::other_site_in(wanted).closed != Closed::kSuperseded || serving_primary(own) == nullptr ||
       checks::read_operation(own.operation.document).is_under_way())
@@ -231,7 +231,7 @@ json::object patch_of_other_site(json::object fields) {
 json::object patch_for_second_site(const std::string& id, const model::ListedMember& first_member) {
   json::object patch =
       patch_of_other_site(site_pair::written({.id = id, .term = 1, .members = {first_member}}).as_object());
-  // At the site that follows nobody reads it, and it would keep all WAL.
+  // At the standby site the slot would have no consumer, and would retain all WAL.
   patch["slots"].emplace_object()[slot_for_other_site(id)] = {{"type", "physical"}, {"cluster_type", "primary"}};
   return patch;
 }
@@ -275,7 +275,7 @@ model::Cluster read_other_site(const json::object& answer, const model::OtherSit
   if (model::other_site_in(dynamic).id != own.id)
     throw Forgotten(model::field_at<std::int64_t>(
         model::object_at(model::object_at(dynamic, "matriarch"), "former_sites"), own.id));
-  if ((model::other_site_in(dynamic).term + own.term) % 2 == 0) throw Failure("that address is of this site now");
+  if ((model::other_site_in(dynamic).term + own.term) % 2 == 0) throw Failure("that address now belongs to this site");
   return std::move(*theirs);
 }
 
@@ -318,15 +318,17 @@ Words shared_keys_changed(const json::object& before, const json::object& after)
 
 std::string why_site_cannot_lead(const model::Cluster& following, const model::Cluster& leading) {
   const model::Member* leader = following.leader_member();
-  if (!model::modes_of(following).standby_cluster) return "it does not follow yet";
+  if (!model::modes_of(following).standby_cluster) return "it is not a standby cluster yet";
   if (checks::read_operation(following.operation.document).is_under_way() && !site_pair::moves(following))
-    return "an operation is under way there";
-  if (following.system_id() && following.system_id() != leading.system_id()) return "it has the data of another system";
+    return "an operation is in progress there";
+  if (following.system_id() && following.system_id() != leading.system_id())
+    return "it has a different system identifier";
   if (model::modes_of(following).paused) return "it is paused";
-  if (leader == nullptr) return "it has no leader";
-  if (!leader->is_running()) return fmt::format("the server of its leader {} does not run", leader->name);
-  if (leader->replication_state != "streaming") return fmt::format("its leader {} does not stream", leader->name);
-  if (leader->tags.nofailover()) return fmt::format("its leader {} may not be promoted", leader->name);
+  if (leader == nullptr) return "it has no standby leader";
+  if (!leader->is_running()) return fmt::format("PostgreSQL is not running on its standby leader {}", leader->name);
+  if (leader->replication_state != "streaming")
+    return fmt::format("its standby leader {} is not streaming", leader->name);
+  if (leader->tags.nofailover()) return fmt::format("its standby leader {} has the nofailover tag", leader->name);
   const auto confirms = [&](const auto& entry) {
     return &entry.second != leader && entry.second.replication_state == "streaming" && !entry.second.tags.nosync();
   };
@@ -334,7 +336,7 @@ std::string why_site_cannot_lead(const model::Cluster& following, const model::C
   if (model::modes_of(dynamic).synchronous != model::SynchronousMode::kOff &&
       model::to_boolean(model::value_at(dynamic, "synchronous_mode_strict")).value_or(false) &&
       std::ranges::none_of(following.members, confirms))
-    return "in strict mode its commits would wait for a standby that it lacks";
+    return "it has no synchronous standby candidate, so its commits would block in strict mode";
   return {};
 }
 
@@ -342,12 +344,12 @@ std::string own_commits_in_words(const std::map<std::string, OwnCommits>& found)
   const auto most = std::ranges::max_element(
       found, {}, [](const auto& entry) { return std::pair(entry.second.count, !entry.second.is_counted); });
   if (most == found.end() || (most->second.count == 0 && most->second.is_counted))
-    return "This site has no commit that the other one lacks.";
+    return "This site has no commit that the other site lacks.";
   const OwnCommits& own = most->second;
   std::string text = fmt::format("Only this site has {}{} commit{}, after {} on {}", own.is_counted ? "" : "at least ",
                                  own.count, own.count == 1 ? "" : "s", own.from, most->first);
   if (own.count > 0) text += checks::with_plain_times(fmt::format(", from {} to {}", own.first_at, own.last_at));
-  return text + (own.kept_in.empty() ? "." : fmt::format(". Their WAL is kept there, in {}", own.kept_in));
+  return text + (own.kept_in.empty() ? "." : fmt::format(". Their WAL is saved on that member, in {}", own.kept_in));
 }
 
 }  // namespace matriarch::operations

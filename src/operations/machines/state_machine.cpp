@@ -47,7 +47,7 @@ void Turn::await_decision(const std::string& why) {
 }
 
 void Turn::stop(const std::string& failure) {
-  await_decision("it has stopped: " + first_line(failure));
+  await_decision("stopped: " + first_line(failure));
   operation.state = State::kStopped;
   operation.trouble.failure = fit_for_record(failure);
 }

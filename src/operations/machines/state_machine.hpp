@@ -1,7 +1,8 @@
-// The table of a kind of operation: its ways, their phases, and for each phase rows that say what is asked of whom.
+// The state machine of a kind of operation: its directions (Way), their phases, and for each phase the rows that say
+// what is requested from which members.
 //
-// A row counts only if its condition holds, and the next begins when it has ended. Any row may be carried out again,
-// wholly or in part.
+// A row runs only if its condition holds, and the next row begins when it has ended. Any row may be run again, in whole
+// or in part.
 #pragma once
 
 #include <fmt/format.h>
@@ -12,12 +13,12 @@
 
 namespace matriarch::operations {
 
-// A failure after which nothing is taken back by itself: the operator has to look first.
+// A failure that is not rolled back automatically: the operator has to investigate first.
 struct NeedsOperator : Failure {
   using Failure::Failure;
 };
 
-// One look of a row. It changes the operation, and may say where that goes on; a row fails by throwing Failure.
+// One evaluation of a row. It changes the operation, and may say where to continue. A row fails by throwing Failure.
 struct Turn {
   Operation& operation;
   const Reports& reports;
@@ -27,7 +28,7 @@ struct Turn {
   model::Milliseconds pause{0};
 
   const model::Cluster& cluster() const { return *reports.cluster; }
-  // Null if it has no key in the store.
+  // Null if the member has no key in the store.
   const model::Member* member(const std::string& name) const { return cluster().find(model::MemberName(name)); }
   // The dynamic configuration, as a document and as settings.
   json::object configuration() const { return cluster().configuration(); }
@@ -60,10 +61,10 @@ struct Turn {
   void look_again(model::Milliseconds after = {});
   void repeat_phase() { then = Then::kSamePhase; }
   void leave_phase() { then = Then::kNextPhase; }
-  // Makes the members end the steps that they still run for an earlier row.
+  // Makes the members abort the steps that they are still running for an earlier row.
   void end_steps() { ++operation.endings; }
   void take(Way way);
-  // It goes forward again from where it has turned, or stops there if it had failed or was stopped before.
+  // Continues forward from where the operation turned, or stops there if it had failed or been stopped before.
   void refuse_way_back(const std::string& why);
   void await_decision(const std::string& why);
   void stop(const std::string& failure);
@@ -75,7 +76,7 @@ using Act = std::function<void(Turn&)>;
 using OnFailure = std::function<void(Turn&, const std::string& failure)>;
 
 struct Row {
-  std::string name;  // in the record
+  std::string name;  // stored in the record, so it must not change
   std::string_view whom = {};
   Condition condition = {};
   std::function<Order(const Turn&)> order = {};
@@ -85,7 +86,7 @@ struct Row {
   bool spares_silent = false, takes_failures = false, is_change = false;
 };
 
-// One row or several, as tables are written.
+// One row or several, from which the state machines are composed.
 struct Rows {
   std::vector<Row> rows;
 
@@ -95,26 +96,26 @@ struct Rows {
   Rows when(const Condition& condition) &&;
   // What the last of these rows does once all reports are in.
   Rows then(Act take) &&;
-  // Handles a failure in these rows, in place of Table::on_failure. The rest of these rows is left out.
+  // Handles a failure in these rows, in place of StateMachine::on_failure. The rest of these rows is skipped.
   Rows otherwise(const OnFailure& on_failure) &&;
   Rows or_warn(const std::string& before = {}) &&;
-  // Members that are silent become `late`, and it goes on without them.
+  // Unreachable members become `late`, and the operation continues without them.
   Rows sparing() &&;
-  // Neither silence nor a failure of a member fails the row: its `then` finds them in the reports.
+  // A member that fails or is unreachable does not fail the row: its `then` finds that in the reports.
   Rows whatever_comes() &&;
   // The answers are shown by --json.
   Rows as_change() &&;
 };
 
 struct Whom {
-  std::string_view says;  // for the manual
+  std::string_view says;  // for `operation tables`
   Words (*pick)(const Turn&);
-  bool is_awaited = false;  // while nobody is picked, the row waits; otherwise it is passed over
+  bool is_awaited = false;  // if no member is picked, the row waits instead of being skipped
 };
 
 Rows act(std::string name, Act take);
 Rows order(std::string name, std::string_view whom, std::function<Order(const Turn&)> make);
-// Waits until `is_so`. After `limit` it calls `when_late`, if there is one, and goes on.
+// Waits until `is_so`. After `limit` it calls `when_late`, if given, and continues.
 Rows await(std::string name, const Condition& is_so, model::Milliseconds limit, const Act& when_late = {});
 Rows ask_for(std::string_view step, Whom whom, const std::function<json::object(const Turn&)>& arguments);
 
@@ -129,21 +130,21 @@ struct Stage {
   std::string_view says;  // {primary}, {kept}, {from} and {to} are filled in
   Rows rows;
   bool (*applies)(const Operation&) = nullptr;
-  bool begins_anew = false;                           // a new driver begins it at its first row
+  bool begins_anew = false;                           // a new coordinator starts at the phase's first row
   bool (*needs_command)(const Operation&) = nullptr;  // for what only the operator's command knows
 };
 
 struct StateMachine {
   std::vector<Stage> stages;
-  // What a failure leads to. Not called for the checks: there a failure ends the operation, or refuses the way back.
+  // Handles a failure. Not called for the checks, in which a failure ends the operation or refuses the rollback.
   void (*on_failure)(Turn&, const std::string& failure);
   void (*conclude)(Turn&);
-  // The command that goes on with the operation, as "restore --finish".
+  // The command that continues the operation, such as "restore --finish".
   std::string (*command)(const Operation&);
-  // Whether a way back may be offered. The members are still asked before it is taken. Null: this kind has none.
+  // Whether a rollback may be offered. The members are still asked before it starts. Null if this kind has no rollback.
   bool (*has_way_back)(const Operation&) = nullptr;
 
-  // One that can be taken back needs every member: it numbers its phases, and waits for a member that is silent.
+  // An operation that can be rolled back needs every member: it numbers its phases, and waits for unreachable members.
   bool needs_everybody() const { return has_way_back != nullptr; }
   const Stage* find(Way way, std::optional<Phase> phase) const;
 };

@@ -1,5 +1,6 @@
-// A move to another store: it prepares the next, closes the one in use, and tidies up. The members cross by themselves
-// (agent/mover.hpp). Nobody drives in a closed store; the record arrives with the others, and goes on there.
+// A move to another store: prepares the new store, closes the current one, and cleans up. The members switch on their
+// own (agent/mover.hpp). A closed store has no coordinator: the operation's record is copied with the others, and the
+// operation continues in the new store.
 #include <set>
 
 #include "model/masks.hpp"
@@ -22,20 +23,22 @@ bool has_crossed(const Turn& turn) {
   return turn.reports.store == kind_of_section(move_of(turn).to);
 }
 
-// These rows are left out once the cluster has crossed: the record that arrives there may be of any earlier phase.
+// These rows are skipped once the cluster has switched, since the copied record may be from any earlier phase.
 Rows before_crossing(Rows rows) {
   return {act("has-crossed", [](Turn& turn) { turn.leave_phase(); }).when(has_crossed), std::move(rows)};
 }
 
 void require_fit_cluster(const Turn& turn) {
-  if (!turn.cluster().leader || !turn.cluster().system_id()) throw NeedsOperator("this needs a leader: see `status`");
+  if (!turn.cluster().leader || !turn.cluster().system_id())
+    throw NeedsOperator("the cluster must have a leader: see `status`");
   if (model::modes_of(turn.cluster()).paused) throw NeedsOperator("the cluster is paused: resume it first");
 }
 
-// ---- the members' files: changed by their agents where they may, else by the operator ----
+// ---- the members' configuration files: edited by the agents if allowed, or else by the operator ----
 
-constexpr Whom kOurs{"those whose files are ours", [](const Turn& turn) { return present(turn, move_of(turn).ours); }};
-constexpr Whom kByHand{"those whose files are not",
+constexpr Whom kOurs{"members whose configuration file Matriarch may edit",
+                     [](const Turn& turn) { return present(turn, move_of(turn).ours); }};
+constexpr Whom kByHand{"members whose configuration file you edit",
                        [](const Turn& turn) { return present(turn, move_of(turn).by_hand); }};
 
 json::array peers_of(const Described& all, const Options& section) {
@@ -43,26 +46,27 @@ json::array peers_of(const Described& all, const Options& section) {
   for (const auto& entry : all) {
     if (!peers.insert(entry.second.address).second)
       throw NeedsOperator(
-          "members share a host, and each needs ports of its own: write `embedded` and `next_store` into their files "
-          "first (/usr/share/doc/matriarch/consensus-store.md)");
+          "some members share a host, so each needs its own ports: first add `embedded` and `next_store` to their "
+          "configuration files (/usr/share/doc/matriarch/consensus-store.md)");
   }
   if (peers.size() == 2 && !section.contains("two_voters_without_witness"))
     throw NeedsOperator(
-        "two members need a witness, or the loss of either stops both: start one, and give --set peers=A,B,WITNESS "
+        "two members need a witness, or losing either one stops both: start a witness, and add --set peers=A,B,WITNESS "
         "--set secret=ITS_SECRET (/usr/share/doc/matriarch/consensus-store.md)");
   return json::array(peers.begin(), peers.end());
 }
 
-// Gives an embedded store its peers and its secret. The secret is in no record, so a command that goes on with a move
-// must find it in its own member's file.
+// Gives an embedded store its peers and its secret. The secret is never in the record, so a command that resumes a move
+// must find it in its own member's configuration file.
 void complete_section(Turn& turn, const Described& all) {
   Unwritten& own = turn.operation.unwritten;
   const auto lacks_it = [](const auto& entry) { return entry.second.other.empty(); };
   if (move_of(turn).to != "embedded" || std::ranges::none_of(all, lacks_it)) return;
   const auto has_it = std::ranges::find_if_not(all, lacks_it);
   if (has_it != all.end() && !own.has_own_next_store && !own.options.contains("secret"))
-    throw NeedsOperator(fmt::format("only the file of {} has the store's secret: run this there, or give --set secret=",
-                                    has_it->first));
+    throw NeedsOperator(fmt::format(
+        "only the configuration file of {} has the store's secret: run this command there, or add --set secret=",
+        has_it->first));
   if (!own.options.contains("peers")) own.options["peers"] = peers_of(all, own.options);
   if (!own.options.contains("certfile")) own.options.emplace("secret", own.secret);
 }
@@ -75,7 +79,7 @@ const std::string& kept_store(const Turn& turn) {
   return turn.operation.goes_back() ? move_of(turn).from : move_of(turn).to;
 }
 
-// Whether a file is as the present phase leaves it.
+// Whether a member's configuration file is in the state that the current phase requires.
 bool is_changed(const Turn& turn, const MemberStores& member) {
   if (turn.operation.phase == Phase::kDrop) return member.in_use == kept_store(turn) && member.other.empty();
   return member.in_use == move_of(turn).from && member.other == move_of(turn).to;
@@ -89,14 +93,14 @@ void sort_files(Turn& turn, const Described& all) {
   }
 }
 
-// Waits for the files that the operator changes. Failures are only told: a file that is being edited may have mistakes,
-// and its service may be restarted.
+// Waits for the files that the operator edits. Failures are only reported: a file that is being edited may have
+// mistakes, and its service may be restarted.
 void await_operator(Turn& turn) {
   StoreMove& move = move_of(turn);
   for (const auto& [name, member] : turn.results(step::kDescribeStores)) {
     if (!is_changed(turn, member)) continue;
     std::erase(move.by_hand, name);
-    turn.say(fmt::format("    {} has it", name));
+    turn.say(fmt::format("    {} is done", name));
   }
   for (const auto& [name, report] : turn.reports.by_member) {
     const std::string trouble = fmt::format("    {}: {}", name, first_line(report.text));
@@ -106,10 +110,10 @@ void await_operator(Turn& turn) {
   }
   const Words left = present(turn, move.by_hand);
   turn.operation.doing =
-      left.empty() ? "" : fmt::format("wait for the operator to change the files of {}", fmt::join(left, ", "));
+      left.empty() ? "" : fmt::format("wait for you to edit the configuration files of {}", fmt::join(left, ", "));
   if (left.empty()) return;
   if (turn.reports.waited < 30min) return turn.look_again(1s);
-  turn.await_decision(fmt::format("it waits for the files of {}", fmt::join(left, ", ")));
+  turn.await_decision(fmt::format("waiting for you to edit the configuration files of {}", fmt::join(left, ", ")));
 }
 
 Rows reload_files() {
@@ -122,20 +126,21 @@ Rows reload_files() {
     for (const auto& [name, report] : turn.reports.by_member) {
       if (report.status == 202) continue;
       if (turn.reports.waited < 10s) return turn.look_again(500ms);  // its agent may be starting
-      throw NeedsOperator(fmt::format("{} does not reload: {}", name, answer_text(report)));
+      throw NeedsOperator(fmt::format("{} did not reload its configuration: {}", name, answer_text(report)));
     }
   });
 }
 
-// Changes the files that are ours, has the operator change the others, and makes all agents reload.
+// Edits the files that Matriarch may edit, asks the operator to edit the others, and makes all agents reload.
 Rows change_files(Rows change_ours, void (*tell_change)(Turn&, const std::string& end)) {
   const auto ask_operator = [tell_change](Turn& turn) {
     for (const auto& [name, member] : turn.results(step::kDescribeStores))
       turn.say(fmt::format("    on {}: {}", name, member.file));
     turn.operation.doing =
-        fmt::format("wait for the operator to change the files of {}", fmt::join(move_of(turn).by_hand, ", "));
+        fmt::format("wait for you to edit the configuration files of {}", fmt::join(move_of(turn).by_hand, ", "));
     tell_change(turn,
-                "\nWaiting for that. A file needs no reload; a changed environment needs a restart of the service.");
+                "\nWaiting for this change. An edited file needs no reload, but a changed environment variable needs a "
+                "restart of the service.");
   };
   return {std::move(change_ours),
           Rows{ask(step::kDescribeStores, kByHand).then(ask_operator),
@@ -144,7 +149,7 @@ Rows change_files(Rows change_ours, void (*tell_change)(Turn&, const std::string
           reload_files()};
 }
 
-// REQUIRES: the files are sorted. Those that the operator changes get nothing sent.
+// REQUIRES: sort_files() has run. Nothing is sent to members whose files the operator edits.
 void keep_secrets_off_the_network(const Turn& turn) {
   const Unwritten& own = turn.operation.unwritten;
   if (!own.allow_plain_http && model::with_masks(move_of(turn).to, own.options) != own.options)
@@ -163,10 +168,11 @@ void tell_addition(Turn& turn, const std::string& end) {
   const StoreMove& move = move_of(turn);
   Unwritten& own = turn.operation.unwritten;
   const std::string lines =
-      own.options.empty() ? move.to + ":\n  # its keys, as in /usr/share/doc/matriarch/reference/configuration.md\n"
+      own.options.empty() ? move.to + ":\n  # for its keys, see /usr/share/doc/matriarch/reference/configuration.md\n"
                           : settings::to_yaml(json::object{{move.to, own.options}});
-  own.lines.push_back(fmt::format("Add these lines there, and leave `{}` as it is:\n\nnext_store: {}\n{}{}", move.from,
-                                  move.to, lines, end));
+  own.lines.push_back(
+      fmt::format("Add these lines to each of those files, and leave `{}` unchanged:\n\nnext_store: {}\n{}{}",
+                  move.from, move.to, lines, end));
 }
 
 Rows add() {
@@ -174,7 +180,7 @@ Rows add() {
       {describe_for_addition(), change_files(ask(step::kAddNextStore, kOurs, next_store), tell_addition)});
 }
 
-// Leaves those as `late` whose agents do not answer now.
+// Marks the members whose agents are unreachable now as `late`.
 Rows see_who_answers() {
   return {act("none-is-late", [](Turn& turn) { turn.operation.late.clear(); }),
           ask(step::kAnswer, kEverybody).sparing()};
@@ -187,14 +193,14 @@ void await_kept_store(Turn& turn) {
       std::ranges::all_of(all, [&](const auto& entry) { return entry.second.in_use == kept_store(turn); });
   if (all_use_it) return sort_files(turn, all);
   if (turn.reports.waited < 1min) return turn.look_again(100ms);
-  throw Failure("not every member uses " + kept_store(turn) + ": their logs say why");
+  throw Failure("not every member uses " + kept_store(turn) + ": see the members' logs");
 }
 
-// Removes the other store from every file. A silent member's file may still have both, so the phase waits for it.
+// Removes the other store from every file. An unreachable member's file may still have both, so the phase waits for it.
 Rows drop() {
   const auto keep = [](const Turn& turn) { return KeptStore{kept_store(turn)}; };
   const auto tell_removal = [](Turn& turn, const std::string& end) {
-    turn.say(fmt::format("Remove the section `{}` and the line `next_store` there.{}",
+    turn.say(fmt::format("Remove the section `{}` and the line `next_store` from each of those files.{}",
                          turn.operation.goes_back() ? move_of(turn).to : move_of(turn).from, end));
   };
   return {see_who_answers(), ask(step::kDescribeStores, kEverybody).whatever_comes().then(await_kept_store),
@@ -207,11 +213,12 @@ Rows drop() {
 // ---- the check ----
 
 void note_members(Turn& turn) {
-  if (has_crossed(turn)) throw Failure("the cluster is in " + move_of(turn).to + " already");
+  if (has_crossed(turn)) throw Failure("the cluster uses " + move_of(turn).to + " already");
   require_fit_cluster(turn);
   if (const auto lost = checks::lost_members(turn.cluster(), std::nullopt); !lost.empty())
-    throw Failure(fmt::format("{0} is lost, and would not find the cluster again: start it, or run `member remove {0}`",
-                              lost.front().name));
+    throw Failure(
+        fmt::format("{0} is down, and would not find the cluster after the move: start it, or run `member remove {0}`",
+                    lost.front().name));
   move_of(turn).system_id = turn.cluster().initialize.value_or("");
   for (const auto& [name, member] : turn.cluster().members) turn.operation.members[name.text] = member.api_url;
 }
@@ -222,21 +229,22 @@ void tell_beforehand(Turn& turn) {
   for (const auto& [name, member] : all) {
     if (!member.other.empty() && member.other != move.to)
       throw Failure(
-          fmt::format("{} has a second store already, {}: remove it from {}", name, member.other, member.file));
+          fmt::format("{} already has a second store, {}: remove it from {}", name, member.other, member.file));
   }
   complete_section(turn, all);
   sort_files(turn, all);
   keep_secrets_off_the_network(turn);
   turn.say(
-      fmt::format("Cluster {} moves from {} to {}. PostgreSQL keeps serving.\nWhatever reads the keys in {} will "
-                  "find no leader there: {}, and a patronictl with a file of its own.\n"
-                  "Routers that ask the members' API, such as HAProxy, go on.",
+      fmt::format("Cluster {} will move from {} to {}. PostgreSQL stays online.\nAnything that reads the keys in {} "
+                  "will no longer find a leader there: {}, and any patronictl with its own configuration "
+                  "file.\nRouters that query the members' REST API, such as HAProxy, keep working.",
                   turn.reports.cluster_name, move.from, move.to, move.from, move.readers));
   for (const auto& [name, member] : all) {
     for (const std::string& reader : member.readers)
-      turn.say(fmt::format("WARNING: {} runs on {}. If it reads the store, point it at the API first", reader, name));
+      turn.say(fmt::format("WARNING: {} is running on {}. If it reads the store, point it at the REST API first",
+                           reader, name));
     if (!member.not_ours.empty())
-      turn.say(fmt::format("You will be asked to change the file of {}: {}", name, member.not_ours));
+      turn.say(fmt::format("You will be asked to edit the configuration file of {}: {}", name, member.not_ours));
   }
 }
 
@@ -244,7 +252,7 @@ Rows check() {
   return {act("members", note_members), ask(step::kDescribeStores, kEverybody).then(tell_beforehand),
           ask(step::kTryNextStore, kOurs, next_store).then([](Turn& turn) {
             if (const auto sections = turn.results(step::kTryNextStore); !sections.empty())
-              turn.say(fmt::format("The new section, as {} gets it:\n{}", sections.begin()->first,
+              turn.say(fmt::format("The new section, as it will be written on {}:\n{}", sections.begin()->first,
                                    settings::to_yaml(sections.begin()->second)));
           })};
 }
@@ -253,24 +261,24 @@ Rows check() {
 
 void wait_for(Turn& turn, const std::string& obstacle) {
   const std::string waiting = "    waiting: " + obstacle;
-  if (turn.reports.waited > 30s) throw Failure(obstacle + ". The members' logs say more");
+  if (turn.reports.waited > 30s) throw Failure(obstacle + ". See the members' logs for details");
   if (turn.reports.waited > 5s && !has(turn.operation.lines, waiting)) turn.say(waiting);
   turn.look_again(100ms);
 }
 
 // Reads the next store until `obstacle` returns an empty text, for up to 30 s.
 Rows await_next_store(std::string (*obstacle)(const Turn&, const model::Cluster& next)) {
-  return order("read-next-store", "the next store", [](const Turn&) { return ReadNextStore{}; })
+  return order("read-next-store", "the new store", [](const Turn&) { return ReadNextStore{}; })
       .whatever_comes()
       .then([obstacle](Turn& turn) {
         const std::string& to = move_of(turn).to;
-        const char* hint = to == "embedded"
-                               ? "; each of its peers must run and reach the others, a witness with an empty directory"
-                               : "";
+        const char* hint = to == "embedded" ? "; all its peers must be running and reach each other, and a witness "
+                                              "must start with an empty directory"
+                                            : "";
         const Report& report = turn.reports.by_member.at("");
         const std::string why = report.outcome == Report::Outcome::kDone
                                     ? obstacle(turn, *turn.reports.next_store)
-                                    : fmt::format("{} does not answer: {}{}", to, report.text, hint);
+                                    : fmt::format("{} is unreachable: {}{}", to, report.text, hint);
         if (!why.empty()) wait_for(turn, why);
       });
 }
@@ -283,7 +291,8 @@ std::string require_unused(const Turn& turn, const model::Cluster& next) {
   const bool is_in_use =
       next.leader || !next.members.empty() || (next.initialize && *next.initialize != move_of(turn).system_id);
   if (is_in_use && !next.is_closed())
-    throw Failure(fmt::format("{} has another cluster named {}", move_of(turn).to, turn.reports.cluster_name));
+    throw Failure(
+        fmt::format("{} already contains another cluster named {}", move_of(turn).to, turn.reports.cluster_name));
   return {};
 }
 
@@ -296,8 +305,8 @@ std::optional<std::pair<model::Milliseconds, model::Milliseconds>> ttl_here_and_
   return here && there ? std::optional(std::pair(here->timing.ttl, there->timing.ttl)) : std::nullopt;
 }
 
-// Keeps the ttl if the next store's default is shorter. The embedded store's 2 s do not suit every watchdog or network,
-// and nobody has asked for them.
+// Keeps the ttl if the new store's default is shorter. The embedded store's 2 s do not suit every watchdog or network,
+// and the user has not asked for them.
 Rows keep_ttl() {
   const auto tell = [](Turn& turn) {
     const auto ttl = ttl_here_and_there(turn);
@@ -306,9 +315,11 @@ Rows keep_ttl() {
                       there = json::serialize(settings::in_seconds(ttl->second));
     turn.say(
         ttl->second > ttl->first
-            ? fmt::format("    ttl: {} s in place of {} s in that store, unless `edit-config -s ttl=` says otherwise",
-                          there, here)
-            : fmt::format("    ttl: {} goes into the dynamic configuration, so that the lease stays as long", here));
+            ? fmt::format(
+                  "    ttl will be {} s instead of {} s in the new store, unless you set it with `edit-config -s ttl=`",
+                  there, here)
+            : fmt::format("    ttl: {} is added to the dynamic configuration, so that the lease keeps its length",
+                          here));
   };
   return {act("tell-ttl", tell), patch_configuration("keep-ttl", [](const Turn& turn) {
             const auto ttl = ttl_here_and_there(turn);
@@ -323,24 +334,24 @@ Rows reserve() {
   };
   return before_crossing(
       {keep_ttl(), await_next_store(require_unused),
-       order("reserve", "the next store", unless_reserved).otherwise([](Turn& turn, const std::string& failure) {
-         wait_for(turn, fmt::format("{} takes no writes: {}", move_of(turn).to, failure));
+       order("reserve", "the new store", unless_reserved).otherwise([](Turn& turn, const std::string& failure) {
+         wait_for(turn, fmt::format("could not write to {}: {}", move_of(turn).to, failure));
        })});
 }
 
-// A member that was lost since it got the next store follows when it returns.
+// A member that has gone down since it got the new store's section switches when it returns.
 std::string who_is_not_there(const Turn& turn, const model::Cluster& next) {
   const std::string& to = move_of(turn).to;
   if (next.initialize != model::kReservedForMove)
-    throw NeedsOperator(to + " is reserved no longer: give --rollback, and begin again");
+    throw NeedsOperator(to + " is no longer reserved for this cluster: use --rollback, and start the move again");
   for (const auto& [name, member] : turn.cluster().members) {
     if (!has(turn.operation.late, name.text) && next.find(name) == nullptr)
-      return fmt::format("{} does not write to {}", name, to);
+      return fmt::format("{} has not written to {}", name, to);
   }
   const model::Member* leader = turn.cluster().leader_member();
   const bool is_led = leader != nullptr && leader->is_running() && leader->role != "replica" &&
                       !present(turn, {leader->name.text}).empty();
-  return is_led ? "" : "the cluster has no leader that serves";
+  return is_led ? "" : "the cluster has no running leader";
 }
 
 Rows await_members() {
@@ -352,22 +363,23 @@ Rows cross() {
     require_fit_cluster(turn);
     return ReplaceInitialize{std::string(model::kMovedAway)};
   };
-  // The members are awaited again: it may go on much later.
+  // The members are awaited again, since the operation may be resumed much later.
   return before_crossing({act("closes", [](Turn& turn) { move_of(turn).may_be_closed = true; }), await_members(),
                           order("close", "the store", close)});
 }
 
-// ---- back ----
+// ---- rollback ----
 
 void look_back(Turn& turn) {
   const StoreMove& move = move_of(turn);
   if (has_crossed(turn))
-    turn.refuse_way_back(fmt::format("the cluster is in {} already: end with --finish, then move it back with --to {}",
-                                     move.to, move.from));
+    turn.refuse_way_back(
+        fmt::format("the cluster already uses {}: complete the move with --finish, then move it back with --to {}",
+                    move.to, move.from));
 }
 
-// An earlier driver may still be about to close the store. Writing the key gives it a new version, which makes that
-// write fail. Consul and Kubernetes give no new version for the same value.
+// An earlier coordinator may still be about to close the store. Writing the key gives it a new version, which makes
+// that write fail. Consul and Kubernetes give no new version for the same value.
 Rows stay() {
   return {act("not-crossed", look_back),
           order("keep-open", "the store", [](const Turn& turn) { return ReplaceInitialize{move_of(turn).system_id}; })};
@@ -375,33 +387,36 @@ Rows stay() {
 
 void on_failure(Turn& turn, const std::string& failure) {
   if (turn.operation.goes_back() || move_of(turn).may_be_closed || has_crossed(turn)) return turn.stop(failure);
-  turn.say("That has failed. Going back:");
+  turn.say("The step failed. Rolling back:");
   go_back_for(turn, failure);
 }
 
 void conclude(Turn& turn) {
   const StoreMove& move = move_of(turn);
-  if (turn.operation.goes_back()) return turn.say("The cluster stays in " + move.from);
-  turn.say(fmt::format("The cluster is in {}, and needs {} no longer. The way back: {{matriarch}} store move --to {}",
-                       move.to, move.from, model::to_text(kind_of_section(move.from))));
+  if (turn.operation.goes_back()) return turn.say("The cluster continues to use " + move.from);
+  turn.say(
+      fmt::format("The cluster now uses {}, and no longer needs {}. To move back: {{matriarch}} store move --to {}",
+                  move.to, move.from, model::to_text(kind_of_section(move.from))));
 }
 
 std::vector<Stage> stages() {
   constexpr Way kOn = Way::kForward;
-  return {
-      {Way::kCheck, Phase::kCheck, "try the new section on every member", check()},
+  return {{Way::kCheck, Phase::kCheck, "test the new store's configuration on every member", check()},
 
-      {kOn, Phase::kAdd, "add {to} to every member's file", add(), nullptr, true,
-       [](const Operation&) { return true; }},
-      {kOn, Phase::kReserve, "reserve the cluster's place in {to}", reserve(), nullptr, true},
-      {kOn, Phase::kReach, "see that every member can write there", before_crossing(await_members()), nullptr, true},
-      {kOn, Phase::kCross, "close {from}; the leader takes the records and its lease to {to}", cross(), nullptr, true},
-      {kOn, Phase::kDrop, "remove {from} from every member's file", drop()},
+          {kOn, Phase::kAdd, "add {to} to every member's configuration file", add(), nullptr, true,
+           [](const Operation&) { return true; }},
+          {kOn, Phase::kReserve, "reserve the cluster's name in {to}", reserve(), nullptr, true},
+          {kOn, Phase::kReach, "check that every member can write to the new store", before_crossing(await_members()),
+           nullptr, true},
+          {kOn, Phase::kCross, "close {from}; the leader moves the cluster's keys and its lease to {to}", cross(),
+           nullptr, true},
+          {kOn, Phase::kDrop, "remove {from} from every member's configuration file", drop()},
 
-      {Way::kTurning, Phase::kCheck, "see that the cluster has not crossed", act("not-crossed", look_back)},
+          {Way::kTurning, Phase::kCheck, "check that the cluster has not switched stores yet",
+           act("not-crossed", look_back)},
 
-      {Way::kBack, Phase::kStay, "keep {from} open", stay(), nullptr, true},
-      {Way::kBack, Phase::kDrop, "remove {to} from every member's file", drop()}};
+          {Way::kBack, Phase::kStay, "keep {from} open", stay(), nullptr, true},
+          {Way::kBack, Phase::kDrop, "remove {to} from every member's configuration file", drop()}};
 }
 
 }  // namespace

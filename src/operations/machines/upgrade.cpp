@@ -1,4 +1,4 @@
-// A major upgrade: in place by pg_upgrade --link, standbys included.
+// A major upgrade, in place with pg_upgrade --link, including the standbys.
 #include "operations/machines/downtime.hpp"
 #include "operations/machines/kinds.hpp"
 #include "operations/machines/site_pair.hpp"
@@ -10,8 +10,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr const char* kLossesOfRollback =
-    "loses all commits since the upgrade and the rows of unlogged tables, and consumers of logical slots must begin "
-    "anew, as must the cluster's own subscriptions.";
+    "loses all commits since the upgrade, and the rows of unlogged tables. Consumers of logical slots and the "
+    "cluster's own subscriptions must then be reinitialized.";
 
 MajorUpgrade& upgrade_of(const Turn& turn) {
   return turn.as<MajorUpgrade>();
@@ -54,18 +54,18 @@ Words standbys_that(const Turn& turn, bool need_copy) {
 
 constexpr Whom kTheKept{"the standby that is kept back",
                         [](const Turn& turn) { return present(turn, {upgrade_of(turn).keep_back}); }};
-constexpr Whom kAllButKept{"all that are not kept back",
+constexpr Whom kAllButKept{"all members except the one kept back",
                            [](const Turn& turn) { return without_kept(turn, turn.operation.all()); }};
 constexpr Whom kStandbysButKept{"the standbys that are not kept back",
                                 [](const Turn& turn) { return without_kept(turn, turn.operation.standbys()); }};
-constexpr Whom kUpgradedStandbys{"the standbys that keep their files",
+constexpr Whom kUpgradedStandbys{"the standbys that are upgraded in place",
                                  [](const Turn& turn) { return standbys_that(turn, false); }};
-constexpr Whom kStandbysToCopy{"the standbys that need a copy",
+constexpr Whom kStandbysToCopy{"the standbys that must be reinitialized",
                                [](const Turn& turn) { return standbys_that(turn, true); }};
-constexpr Whom kAllUpgraded{"all that keep their files", [](const Turn& turn) {
+constexpr Whom kAllUpgraded{"all members that are upgraded in place", [](const Turn& turn) {
                               return without(without_kept(turn, turn.operation.all()), standbys_that(turn, true));
                             }};
-constexpr Whom kTheNewest{"who has the newest data",
+constexpr Whom kTheNewest{"the members with the newest data",
                           [](const Turn& turn) { return present(turn, upgrade_of(turn).newest); }};
 
 bool has_backups(const Turn& turn) {
@@ -94,16 +94,16 @@ void judge_versions(Turn& turn) {
   }
   for (const auto& [name, facts] : described) {
     if (facts.edition != kEditionOfUpgrade)
-      throw Failure(name +
-                    " runs another release of Matriarch than this command: install the same one on every node first");
+      throw Failure(
+          name + " runs a different Matriarch release than this command: install the same release on every node first");
   }
   if (upgrade.to < upgrade.old.version)  // both have two digits
-    throw Failure("the cluster runs PostgreSQL " + upgrade.old.version + ", and pg_upgrade does not go back");
+    throw Failure("the cluster runs PostgreSQL " + upgrade.old.version + ", and pg_upgrade cannot downgrade");
   if (keeps_back(turn.operation) && !has(turn.operation.standbys(), upgrade.keep_back))
-    throw Failure("--keep-back: " + upgrade.keep_back + " is no standby");
+    throw Failure("--keep-back: " + upgrade.keep_back + " is not a standby");
   if (keeps_back(turn.operation) && turn.operation.standbys().size() == 1 && dynamic.synchronous_mode_strict)
-    throw Failure("--keep-back: in strict mode, commits would wait for the only standby");
-  turn.say("checking every member, while the cluster serves");
+    throw Failure("--keep-back: in strict mode, commits would block while the only standby is kept back");
+  turn.say("checking every member while the cluster stays online");
 }
 
 void note_findings(Turn& turn) {
@@ -126,24 +126,24 @@ void tell_findings(Turn& turn) {
   MajorUpgrade& upgrade = upgrade_of(turn);
   if (!upgrade.obstacles.empty()) throw Failure("the upgrade would fail, and nothing was changed:" + upgrade.obstacles);
   if (!upgrade.old.logical_slots.empty())
-    turn.say(fmt::format("These logical slots are drained at the stop, and made anew: {}",
+    turn.say(fmt::format("These logical slots will be drained at the shutdown, and then recreated: {}",
                          fmt::join(upgrade.old.logical_slots, ", ")));
-  turn.say("The counters of pg_stat_* begin anew. Extensions are updated to their new default versions.");
-  if (upgrade.has_backups) turn.say("`restore` will not reach a time before the upgrade.");
+  turn.say("The pg_stat_* counters will be reset. Extensions will be updated to their new default versions.");
+  if (upgrade.has_backups) turn.say("`restore` will not be able to recover to a time before the upgrade.");
   Words slots = upgrade.old.slots;
   for (const std::string& name : turn.operation.all()) std::erase(slots, model::slot_name_of(model::MemberName(name)));
   if (const model::OtherSite other = model::other_site_in(turn.configuration()); other.exists()) {
     std::erase(slots, slot_for_other_site(other.id));
-    turn.warn(fmt::format(
-        "the other site cannot follow until it has a new copy. Install PostgreSQL {} on its hosts now, and afterwards "
-        "run there: matriarch site follow",
-        upgrade.to));
+    turn.warn(
+        fmt::format("the other site cannot replicate until it is reinitialized. Install PostgreSQL {} on its hosts "
+                    "now, and after the upgrade run there: matriarch site follow",
+                    upgrade.to));
   }
   if (!slots.empty())
-    turn.warn(fmt::format("whatever streams by these slots must begin anew afterwards: {}", fmt::join(slots, ", ")));
-  if (upgrade.old.commit_timestamps == "on") turn.warn("the commit timestamps of earlier transactions are lost.");
+    turn.warn(fmt::format("clients that stream from these slots will have to start over: {}", fmt::join(slots, ", ")));
+  if (upgrade.old.commit_timestamps == "on") turn.warn("the commit timestamps of earlier transactions will be lost.");
   if (keeps_back(turn.operation)) turn.warn(fmt::format("a --rollback to {} {}", upgrade.keep_back, kLossesOfRollback));
-  if (!upgrade.has_backups) turn.warn("Matriarch knows of no backup of this cluster.");
+  if (!upgrade.has_backups) turn.warn("backups are not set up in Matriarch for this cluster.");
   warn_of(turn, std::exchange(upgrade.losses, {}));
   warn_of(turn, upgrade.afterwards);
 }
@@ -154,7 +154,7 @@ Rows check() {
           require_everybody(),
           ask(step::kDescribeForUpgrade, kEverybody).then(judge_versions),
           ask(step::kCheckUpgrade, kEverybody, upgrade_order).then(note_findings),
-          try_servers(kEverybody).otherwise(note_obstacle),  // for the way back
+          try_servers(kEverybody).otherwise(note_obstacle),  // for a rollback
           ask(step::kTellPoolers, kThePrimary).otherwise(note_obstacle),
           act("judge", tell_findings)};
 }
@@ -179,7 +179,7 @@ Rows stop() {
   const auto require_way_back = [](Turn& turn) {
     for (const auto& [name, stopped] : turn.results(step::kStop)) {
       if (stopped.checkpoint != turn.operation.checkpoint)
-        throw Failure(name + " lacks the last WAL, and would be no way back");
+        throw Failure(name + " is missing the last WAL, so a rollback to it would lose commits");
     }
   };
   return {act("note-time", [](Turn& turn) { upgrade_of(turn).stopped_at = turn.now_in_seconds(); }),
@@ -200,7 +200,7 @@ Rows upgrade_standbys() {
   return ask(step::kUpgradeStandby, kStandbysButKept, upgrade_order).then([](Turn& turn) {
     upgrade_of(turn).standbys = turn.results(step::kUpgradeStandby);
     for (const std::string& name : standbys_that(turn, true))
-      turn.say(fmt::format("    {} will be copied anew: {}", name, upgrade_of(turn).standbys.at(name).needs_copy));
+      turn.say(fmt::format("    {} will be reinitialized: {}", name, upgrade_of(turn).standbys.at(name).needs_copy));
   });
 }
 
@@ -209,7 +209,7 @@ Rows reset() {
           reset_store([](const Turn& turn) { return NewSystem{upgrade_of(turn).system_id}; })};
 }
 
-// The repository takes WAL of one system at a time.
+// The repository accepts WAL of only one system identifier at a time.
 Rows enrol_on(Whom whom) {
   return Rows{ask(step::kArchiveOldWal, kThePrimary, upgrade_order).when([](const Turn& turn) {
                 return !turn.operation.goes_back();
@@ -219,7 +219,7 @@ Rows enrol_on(Whom whom) {
 }
 
 Rows start_new_primary() {
-  // A promotion would wait for a repository that refuses this system.
+  // A promotion would wait for a repository that rejects the new system identifier.
   const auto needs_promotion = [](const Turn& turn) {
     return !turn.operation.starts_in_pause && turn.cluster().is_unlocked();
   };
@@ -235,22 +235,22 @@ Rows start_standbys() {
            !turn.cluster().sync.voters.empty();
   };
   return {act("has-served", [](Turn& turn) { upgrade_of(turn).has_served = true; }),
-          ask(step::kRelease, kUpgradedStandbys).sparing(),
-          await("await-protection", is_protected, 5s, [](Turn& turn) { turn.warn("no standby is synchronous yet"); })};
+          ask(step::kRelease, kUpgradedStandbys).sparing(), await("await-protection", is_protected, 5s, [](Turn& turn) {
+            turn.warn("there is no synchronous standby yet");
+          })};
 }
 
 void judge_statistics(Turn& turn) {
   MajorUpgrade& upgrade = upgrade_of(turn);
   const Aftercare made = turn.result(step::kAnalyze);
-  for (const std::string& failure : made.failures) turn.warn("no statistics for " + failure);
+  for (const std::string& failure : made.failures) turn.warn("could not collect statistics for " + failure);
   const bool is_accepted = turn.operation.finishes && upgrade.damage;
   upgrade.damage = !made.damage.empty();
   if (upgrade.damage && !is_accepted) {
-    turn.operation.finishes = false;  // that was said before anybody knew
-    throw Failure(
-        fmt::format("PostgreSQL finds data damaged. Repair it{}; `upgrade-major --finish` completes the upgrade in "
-                    "spite of it:\n{}",
-                    keeps_back(turn.operation) ? ", or go back with --rollback" : "", fmt::join(made.damage, "\n")));
+    turn.operation.finishes = false;  // --finish was given before the corruption was known
+    throw Failure(fmt::format(
+        "PostgreSQL found corrupt data. Repair it{}, or complete the upgrade anyway with `upgrade-major --finish`:\n{}",
+        keeps_back(turn.operation) ? ", or roll back with --rollback" : "", fmt::join(made.damage, "\n")));
   }
   warn_of(turn, made.damage);
   if (upgrade.damage) turn.operation.ending.exit_code = 1;
@@ -277,7 +277,7 @@ Rows repair(Step<UpgradeOrder, Aftercare> step) {
       .when(has_stale_indexes);
 }
 
-// Queries are slow without the statistics and the indexes, so they wait neither for a copy nor for the repository.
+// Queries are slow without the statistics and the indexes, so these come before any base backup and the repository.
 Rows prepare_for_queries() {
   return {make_statistics(), repair(step::kRebuildIndexes)};
 }
@@ -307,9 +307,11 @@ Rows clean() {
 void let_operator_decide(Turn& turn) {
   const MajorUpgrade& upgrade = upgrade_of(turn);
   if (turn.operation.finishes) return;
-  turn.say(fmt::format("The cluster serves with PostgreSQL {}, and {} keeps the old data. When you have decided:\n",
-                       upgrade.to, upgrade.keep_back) +
-           "  {matriarch} upgrade-major --finish\n  {matriarch} upgrade-major --rollback");
+  turn.say(
+      fmt::format(
+          "The cluster is online with PostgreSQL {}, and {} keeps the old data. When you have decided, run one of:\n",
+          upgrade.to, upgrade.keep_back) +
+      "  {matriarch} upgrade-major --finish\n  {matriarch} upgrade-major --rollback");
   warn_of(turn, upgrade.afterwards);
   turn.await_decision(upgrade.keep_back + " is kept back until `upgrade-major --finish` or `--rollback`");
 }
@@ -318,7 +320,7 @@ Rows copy_kept() {
   return {act("no-way-back", [](Turn& turn) { upgrade_of(turn).kept_is_given_up = true; }), copy_anew(kTheKept)};
 }
 
-// ---- is there a way back? ----
+// ---- is a rollback possible? ----
 
 bool has_kept_standby(const Operation& operation) {
   return operation.members.contains(upgrade_in(operation).keep_back) && !upgrade_in(operation).kept_is_given_up;
@@ -328,7 +330,8 @@ bool has_way_back(const Operation& operation) {
   return !upgrade_in(operation).may_have_run || has_kept_standby(operation);
 }
 
-// The primary's data tells. Standbys start only after it, so if it is lost, a start that was noted counts as a run.
+// The primary's data shows whether the new server has run. Standbys start only after the primary, so if the primary is
+// lost, a recorded start counts as a run.
 Rows ask_whether_new_server_has_run() {
   const auto can_tell = [](const Turn& turn) {
     return upgrade_of(turn).may_have_run && !upgrade_of(turn).has_served && has_primary(turn.operation);
@@ -343,26 +346,25 @@ Rows ask_whether_new_server_has_run() {
 void choose_way_back(Turn& turn) {
   const bool was_asked_for = turn.operation.trouble.cause.empty();
   if (!upgrade_of(turn).has_run) {
-    if (!was_asked_for) turn.say("That has failed. Going back:");
+    if (!was_asked_for) turn.say("The step failed. Rolling back:");
     turn.end_steps();
     return turn.take(Way::kBack);
   }
   if (!was_asked_for || !has_kept_standby(turn.operation))
     throw Failure(
-        "the new version has run on the data, and no standby is kept back: `upgrade-major --finish` completes the "
-        "upgrade");
+        "a rollback is no longer possible: the new version has run on the data, and no standby is kept back. Complete "
+        "the upgrade with `upgrade-major --finish`");
 }
 
 void require_consent(Turn& turn) {
   const MajorUpgrade& upgrade = upgrade_of(turn);
   for (const auto& entry : turn.cluster().members) {
     if (!turn.operation.members.contains(entry.first.text))
-      throw Failure(entry.first.text + " has joined since the upgrade: let it `leave` first");
+      throw Failure(entry.first.text + " has joined since the upgrade: run `leave` on it first");
   }
   const std::string losses = fmt::format(
-      "{} has the data as it was at {}. All that was committed since is lost.\nA rollback {}\n"
-      "The data of the new version stays in DATA_DIR.before-rollback-{} on the last primary, and likewise its "
-      "tablespaces.",
+      "{} has the data as of {}. Everything committed since then will be lost.\nA rollback {}\nThe new version's data "
+      "will be kept in DATA_DIR.before-rollback-{} on the last primary, and its tablespaces will be kept likewise.",
       upgrade.keep_back, upgrade.stopped_at, kLossesOfRollback, turn.operation.began);
   turn.operation.rollback.needs_consent = !turn.operation.accepts_loss && !turn.operation.is_dry_run;
   if (turn.operation.rollback.needs_consent) throw Failure(losses);
@@ -375,7 +377,7 @@ Rows look_back() {
   return {ask_whether_new_server_has_run(), act("choose", choose_way_back),
           ask(step::kCheckKeptStandby, kTheKept, upgrade_order), try_servers(kTheKept, old_programs),
           act("consent", require_consent), try_servers(kAllButKept, old_programs),
-          // All are there, before any is stopped.
+          // Every member must respond before any is stopped.
           ask(step::kCheckpoint, kEvenTheLate).then([](Turn& turn) {
             const auto& leader = turn.cluster().leader;
             turn.operation.late.clear();
@@ -384,20 +386,22 @@ Rows look_back() {
           })};
 }
 
-// ---- back, before the new server has run ----
+// ---- rollback before the new server has run ----
 
 NewSystem old_system(const Turn& turn) {
   return {upgrade_of(turn).old.system_id};
 }
 
-// An agent that was released may start the new server at any moment. So in doubt the members are held first, and asked
-// again whether it has run.
+// A released agent may start the new server at any moment. So when in doubt, the members are held first, and then asked
+// again whether the new server has run.
 Rows undo() {
   const auto is_in_doubt = [](const Turn& turn) {
     return upgrade_of(turn).may_have_run && !upgrade_of(turn).never_ran;
   };
   const auto require_unused = [](Turn& turn) {
-    if (upgrade_of(turn).has_run) return turn.refuse_way_back("the new version has run on the data after all");
+    if (upgrade_of(turn).has_run)
+      return turn.refuse_way_back(
+          "a rollback is no longer possible: the new version has run on the data in the meantime");
     upgrade_of(turn).never_ran = true;
   };
   const auto with_primary = [](const Turn& turn) { return has_primary(turn.operation); };
@@ -405,15 +409,15 @@ Rows undo() {
           ask(step::kUndoUpgrade, kThePrimary, upgrade_order).then([](Turn& turn) {
             upgrade_of(turn).primary_runs = turn.result(step::kUndoUpgrade).runs;
           }),
-          // Without the primary, a silent one may be the only one that has all commits.
+          // Without the primary, an unreachable standby may be the only one that has all commits.
           ask(step::kUndoUpgrade, kTheStandbys, upgrade_order).sparing().when(with_primary),
           ask(step::kUndoUpgrade, kTheStandbys, upgrade_order).when(std::not_fn(with_primary)),
           keep_promoted_data(kTheStandbys).sparing()};
 }
 
-// A store that was reset no longer knows who has all commits: then the primary starts alone.
+// A store that was reset no longer knows which members have all commits, so the primary then starts alone.
 Rows start_old_primary() {
-  constexpr Whom kWhoMayLead{"the primary, or all if it is lost", primary_or_all};
+  constexpr Whom kWhoMayLead{"the primary, or all members if it is excluded", primary_or_all};
   return {start_old_primary_in_pause([](const Turn& turn) { return !upgrade_of(turn).primary_runs; }), allow_failover(),
           ask(step::kRelease, kTheStandbys).sparing().when([](const Turn& turn) {
             return !upgrade_of(turn).store_is_reset;
@@ -421,10 +425,10 @@ Rows start_old_primary() {
           release_to_lead(kWhoMayLead)};
 }
 
-// ---- back to the standby that was kept ----
+// ---- rollback to the standby that was kept back ----
 
 Rows hold_for_kept() {
-  return {hold_members(), ask(step::kStop, kAllButKept),  // a copy may have ended meanwhile
+  return {hold_members(), ask(step::kStop, kAllButKept),  // a base backup may have finished in the meantime
           ask(step::kRemoveOldData, kAllButKept, upgrade_order)};
 }
 
@@ -435,7 +439,8 @@ Rows keep_newest_data() {
   });
 }
 
-// Its promotion would wait for a repository that refuses this system. If that is away, a later phase tries again.
+// The promotion would wait for a repository that rejects the old system identifier. If the repository is unreachable, a
+// later phase tries again.
 Rows start_kept_standby() {
   return {enrol_on(kTheKept).or_warn(), release_to_lead(kTheKept)};
 }
@@ -448,7 +453,7 @@ void on_failure(Turn& turn, const std::string& failure) {
 void conclude(Turn& turn) {
   const MajorUpgrade& upgrade = upgrade_of(turn);
   if (turn.operation.goes_back())
-    return turn.say("The upgrade was taken back: the cluster runs PostgreSQL " + upgrade.old.version + ".");
+    return turn.say("The upgrade was rolled back: the cluster runs PostgreSQL " + upgrade.old.version + ".");
   turn.say("The cluster runs PostgreSQL " + upgrade.to + ".");
   warn_of(turn, upgrade.afterwards);
 }
@@ -462,75 +467,79 @@ std::vector<Stage> stages() {
   const auto was_reset = [](const Turn& turn) { return upgrade_of(turn).store_is_reset; };
   const auto may_have_enrolled = [](const Operation& operation) { return upgrade_in(operation).may_have_run; };
   return {
-      {Way::kCheck, Phase::kCheck, "try the new version on every member", check()},
+      {Way::kCheck, Phase::kCheck, "test the new version on every member", check()},
 
-      {kOn, Phase::kPrepare, "make an empty cluster of the new version",
+      {kOn, Phase::kPrepare, "initialize an empty cluster with the new version",
        ask(step::kPrepareUpgrade, kThePrimary, upgrade_order)},
-      {kOn, Phase::kPause, "forbid a failover", forbid_failover()},
+      {kOn, Phase::kPause, "disable automatic failover", forbid_failover()},
       {kOn,
        Phase::kCheckpoint,
-       "write a checkpoint",
+       "run a checkpoint",
        {ask(step::kCheckpoint, kThePrimary), ask(step::kCheckpoint, kTheStandbys)}},
-      {kOn, Phase::kPauseClients, "have PgBouncer hold its clients, if matriarch.pgbouncer names one", pause_clients()},
+      {kOn, Phase::kPauseClients, "pause PgBouncer's clients, if matriarch.pgbouncer is set", pause_clients()},
       {kOn, Phase::kStop, "stop all servers", stop()},
-      {kOn, Phase::kHold, "take all members out of the cluster", hold_stopped_members()},
-      {kOn, Phase::kUpgrade, "run pg_upgrade --link on {primary}, and prove that nothing else has written",
+      {kOn, Phase::kHold, "hold all members, so that no server starts", hold_stopped_members()},
+      {kOn, Phase::kUpgrade, "run pg_upgrade --link on {primary}, and verify that nothing else wrote to the data",
        upgrade_primary()},
-      {kOn, Phase::kUpgradeStandbys, "give the standbys the new catalogs", upgrade_standbys()},
-      {kOn, Phase::kExchange, "put the new data and programs in place",
+      {kOn, Phase::kUpgradeStandbys, "copy the new catalogs to the standbys", upgrade_standbys()},
+      {kOn, Phase::kExchange, "switch to the new data directory and binaries",
        ask(step::kExchangeData, kAllUpgraded, upgrade_order)},
-      {kOn, Phase::kReset, "tell the store of the new system", reset()},
-      {kOn, Phase::kStartPrimary, "start the primary; once it has run, its old data is gone", start_new_primary()},
+      {kOn, Phase::kReset, "write the new system identifier to the store", reset()},
+      {kOn, Phase::kStartPrimary, "start the primary; once it has run, its old data is unusable", start_new_primary()},
       {kOn, Phase::kStartStandbys, "start the standbys", start_standbys()},
-      // What fails in this repair is tried again with the other indexes.
+      // An index that fails in this repair is retried with the other indexes.
       {kOn,
        Phase::kResumeClients,
-       "let the clients in",
+       "resume client connections",
        {repair(step::kRebuildConstraints).or_warn(), resume_clients()}},
       {kOn,
        Phase::kArchive,
-       "make rough statistics; archive the last WAL of the old system, if there is a repository",
+       "collect minimal statistics, and archive the old version's last WAL if there is a repository",
        {ask(step::kAnalyzeRoughly, kTheLeader, upgrade_order).or_warn(), enrol_on(kTheLeader).or_warn()}},
-      {kOn, Phase::kEmpty, "copy any standby anew whose files were of no use", copy_standbys_that_need_it()},
+      {kOn, Phase::kEmpty, "reinitialize any standby that could not be upgraded in place",
+       copy_standbys_that_need_it()},
       {kOn, Phase::kCopy, "wait for all standbys", release_to_follow(kStandbysButKept)},
-      {kOn, Phase::kAnalyze, "make statistics, and rebuild the indexes that the check has named",
+      {kOn, Phase::kAnalyze, "collect statistics, and rebuild the indexes that the check listed",
        prepare_for_queries()},
-      {kOn, Phase::kEnrol, "make sure that the repository, if any, takes the new system", enrol_on(kTheLeader)},
+      {kOn, Phase::kEnrol, "register the new system identifier in the repository, if any", enrol_on(kTheLeader)},
       {kOn, Phase::kExtensions, "update the extensions", update_extensions()},
       late_members(kOn),
-      {kOn, Phase::kClean, "remove the old catalogs, if every relation has its file", clean()},
-      {kOn, Phase::kBackup, "take a backup, if they are set up", take_first_backup().when(has_backups)},
-      {kOn, Phase::kDecide, "keep {kept} as a way back", act("decide", let_operator_decide), keeps_back},
-      {kOn, Phase::kEmptyKept, "copy {kept} anew", copy_kept(), keeps_back},
+      {kOn, Phase::kClean, "remove the old catalogs, after checking that every relation has its file", clean()},
+      {kOn, Phase::kBackup, "take a backup, if backups are set up", take_first_backup().when(has_backups)},
+      {kOn, Phase::kDecide, "keep {kept} available for a rollback", act("decide", let_operator_decide), keeps_back},
+      {kOn, Phase::kEmptyKept, "reinitialize {kept}", copy_kept(), keeps_back},
       {kOn,
        Phase::kCopyKept,
-       "wait for it",
+       "wait for it to stream",
        {ask(step::kRelease, kTheKept), await_streaming(kEverybody), ask(step::kRemoveOldData, kTheKept, upgrade_order)},
        keeps_back},
 
-      {Way::kTurning, Phase::kCheck, "ask whether the new server has run", look_back()},
+      {Way::kTurning, Phase::kCheck, "check whether the new server has run", look_back()},
 
-      {kBack, Phase::kUndo, "put the old data and programs back", undo()},
-      {kBack, Phase::kResume, "tell the store of the old system", reset_store(old_system).when(was_reset)},
+      {kBack, Phase::kUndo, "switch back to the old data directory and binaries", undo()},
+      {kBack, Phase::kResume, "write the old system identifier to the store", reset_store(old_system).when(was_reset)},
       {kBack, Phase::kStartPrimary, "start the primary", start_old_primary()},
       {kBack, Phase::kStartStandbys, "start the standbys", release_to_follow(kTheStandbys)},
-      {kBack, Phase::kResumeClients, "let the clients in", resume_clients()},
-      {kBack, Phase::kEnrol, "make sure that the repository, if any, takes the old system", enrol_on(kTheLeader),
+      {kBack, Phase::kResumeClients, "resume client connections", resume_clients()},
+      {kBack, Phase::kEnrol, "register the old system identifier in the repository, if any", enrol_on(kTheLeader),
        may_have_enrolled},
       prepare_late_members(kBack, ask(step::kUndoUpgrade, kTheLate, upgrade_order)),
       late_members(kBack),
 
-      {kToKept, Phase::kPause, "forbid a failover", forbid_failover()},
+      {kToKept, Phase::kPause, "disable automatic failover", forbid_failover()},
       {kToKept, Phase::kStop, "stop all servers", {ask(step::kStop, kTheNewest), ask(step::kStop, kAllButKept)}},
-      {kToKept, Phase::kHold, "take all members out of the cluster", hold_for_kept()},
-      {kToKept, Phase::kKeep, "keep the newest data aside", keep_newest_data()},
-      {kToKept, Phase::kReset, "tell the store of the old system", {reset_store(old_system), end_pause()}},
+      {kToKept, Phase::kHold, "hold all members, so that no server starts", hold_for_kept()},
+      {kToKept, Phase::kKeep, "move the newest data aside", keep_newest_data()},
+      {kToKept, Phase::kReset, "write the old system identifier to the store", {reset_store(old_system), end_pause()}},
       {kToKept, Phase::kStartPrimary, "start {kept} as the primary", {start_kept_standby(), resume_clients()}},
-      {kToKept, Phase::kEmpty, "copy the other members anew", copy_anew(kAllButKept)},
-      {kToKept, Phase::kCopy, "wait for them", {ask(step::kRelease, kAllButKept), await_streaming(kAllButKept)}},
+      {kToKept, Phase::kEmpty, "reinitialize the other members", copy_anew(kAllButKept)},
+      {kToKept,
+       Phase::kCopy,
+       "wait for them to stream",
+       {ask(step::kRelease, kAllButKept), await_streaming(kAllButKept)}},
       {kToKept,
        Phase::kBackup,
-       "take a backup, if they are set up",
+       "take a backup, if backups are set up",
        {enrol_on(kTheLeader), take_first_backup().when(has_backups)}},
   };
 }

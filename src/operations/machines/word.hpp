@@ -4,13 +4,13 @@
 
 namespace matriarch::operations {
 
-// The operator's request about an operation that has begun.
+// A request from the operator about an operation in progress.
 struct Word {
   enum class What { kGoOn, kRollback, kStop, kCut };
   What what = What::kGoOn;
   std::optional<bool> finishes = {};
   bool accepts_loss = false, is_attached = false;
-  Words without = {};       // members that are lost for good
+  Words without = {};       // members that are permanently lost
   bool ends_steps = false;  // with kStop
   // Of an import.
   std::optional<std::string> move_clients = {};

@@ -5,17 +5,17 @@
 
 namespace matriarch::operations {
 
-// What the primary says of itself. Without a primary it has only what the store knows: the system, and where the last
-// primary's timeline began.
+// The primary's description of itself. Without a primary it has only what the store knows: the system identifier, and
+// where the last primary's timeline began.
 struct PrimaryFacts {
   std::string system_id;
   std::uint32_t timeline = 0;  // 0: there is no cluster to ask
   model::Lsn position = {};
   std::uint64_t segment_size = 0;
-  std::string superuser = {};  // the one that initdb has made
+  std::string superuser = {};  // the bootstrap superuser, created by initdb
   Texts expiries = {}, settings = {};
   std::string archive_mode = {}, archived_at = {}, archived = {};
-  // Only without a primary. `timeline` is then the number after that of the timeline which ended here.
+  // Only without a primary. `timeline` is then one more than the number of the timeline that ended at this LSN.
   model::Lsn timeline_began = {};
   std::uint32_t claimed_timeline = 0;  // the number that the store gave to the last promotion
 };
@@ -24,7 +24,7 @@ BOOST_DESCRIBE_STRUCT(PrimaryFacts, (),
                        archived_at, archived, timeline_began, claimed_timeline))
 
 struct ToolQuestion {
-  bool awaits_backup = false;  // wait for a backup that still runs there, although its driver is lost
+  bool awaits_backup = false;  // wait for a backup that is still running after its coordinator was lost
 };
 BOOST_DESCRIBE_STRUCT(ToolQuestion, (), (awaits_backup))
 
@@ -38,7 +38,7 @@ BOOST_DESCRIBE_STRUCT(ToolFile, (), (file, is_ours, has_stanza, revision, is_wit
 
 struct ToolOrder {
   std::string stanza;              // before the cluster's configuration has one
-  std::optional<Options> options;  // nothing: those that the member has
+  std::optional<Options> options;  // if empty, the member's current options
   std::int64_t revision = 0;
   std::string primary = {}, system_id = {};
 };
@@ -55,14 +55,14 @@ struct ListedBackup {
   std::uint32_t timeline = 0;
   bool usable = false;
   std::string flaw, gap;
-  bool has_damaged_pages = false;  // and nothing of it is missing
+  bool has_damaged_pages = false;  // but the backup is otherwise complete
 };
 BOOST_DESCRIBE_STRUCT(ListedBackup, (), (label, type, ended, bytes, timeline, usable, flaw, gap, has_damaged_pages))
 
 // A span of time, any moment of which can be restored.
 struct Stretch {
   std::string from;
-  std::string to = {}, gap = {};  // `gap` says why it ends there; both empty: it goes up to the present
+  std::string to = {}, gap = {};  // `gap` says why the span ends; both are empty if it reaches the present
 };
 BOOST_DESCRIBE_STRUCT(Stretch, (), (from, to, gap))
 
@@ -73,7 +73,7 @@ struct Survey {
   std::string archived_at;
   std::vector<Stretch> stretches = {};
   bool is_full = false;
-  std::string successor = {};  // that another cluster has taken the repository over, in words
+  std::string successor = {};  // a message, if another cluster has taken over the repository
 };
 BOOST_DESCRIBE_STRUCT(Survey, (),
                       (backups, foreign_timelines, idle_repositories, archived_at, stretches, is_full, successor))
@@ -84,17 +84,17 @@ struct Borrower {
 BOOST_DESCRIBE_STRUCT(Borrower, (), (to))
 
 struct TakeOrder {
-  Words members;  // their APIs: `create --from-backup` refuses while one of them answers
+  Words members;  // their API URLs: `create --from-backup` refuses while one of them responds
   std::string type = {};
   bool expires = false;
-  Options lent = {};  // by the standby that reads the files; empty: the primary does
+  Options lent = {};  // from the standby that reads the files; empty if the primary reads them
 };
 BOOST_DESCRIBE_STRUCT(TakeOrder, (), (members, type, expires, lent))
 
 struct Taken {
   std::string label, type;
   bool has_damaged_pages = false;
-  std::string unexpired;  // why older ones have not expired
+  std::string unexpired;  // why older backups could not be expired
 };
 BOOST_DESCRIBE_STRUCT(Taken, (), (label, type, has_damaged_pages, unexpired))
 
@@ -103,16 +103,16 @@ struct ExpireOrder {
 };
 BOOST_DESCRIBE_STRUCT(ExpireOrder, (), (oldest_kept))
 
-// Where a recovery is to end, as the operator has asked for it.
+// The recovery target, as the operator has specified it.
 struct RecoveryTarget {
   std::string kind;  // "time", "lsn", "name"; empty: the end of the archive
   std::string value;
-  std::uint32_t on_timeline = 0;  // 0: that of the cluster at the target
-  std::string of_backup = {};     // empty: the newest sound one before the target
+  std::uint32_t on_timeline = 0;  // 0: the cluster's timeline at the target
+  std::string of_backup = {};     // empty: the newest usable backup before the target
 };
 BOOST_DESCRIBE_STRUCT(RecoveryTarget, (), (kind, value, on_timeline, of_backup))
 
-// A RecoveryPlan on its way to another member.
+// A RecoveryPlan, serialized for another member.
 struct WrittenPlan {
   std::string backup;
   std::uint64_t bytes = 0, backup_start = 0, backup_stop = 0;
@@ -130,15 +130,15 @@ BOOST_DESCRIBE_STRUCT(WrittenPlan, (),
                       (backup, bytes, backup_start, backup_stop, timeline, history, last_record, last_commit,
                        highest_number, says, spare_backup, version, tablespaces, new_tablespaces))
 
-// Where a recovery is to lead.
+// The recovery target, with everything that a member needs to reach it.
 struct Aim : RecoveryTarget, PrimaryFacts {
   std::optional<WrittenPlan> plan = {};
-  std::string directory = {};  // beside the cluster
-  // Only for a restore in the cluster's place.
+  std::string directory = {};  // only for a temporary instance
+  // Only for an in-place restore.
   std::string primary = {};
   std::int64_t began = 0;
   bool without_primary = false;
-  // What the primary was restored from and has begun, so that the standbys can follow.
+  // The backup that the primary was restored from and the timeline that it started, so that the standbys can follow.
   std::string backup = {};
   std::uint32_t new_timeline = 0;
 };
@@ -153,7 +153,7 @@ BOOST_DESCRIBE_STRUCT(Planned, (), (plan, beyond))
 
 struct Reached {
   std::string backup, psql, last_commit;
-  std::string elsewhere = {};  // beside the cluster
+  std::string elsewhere = {};  // only for a temporary instance
 };
 BOOST_DESCRIBE_STRUCT(Reached, (), (backup, psql, last_commit, elsewhere))
 

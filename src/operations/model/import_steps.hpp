@@ -1,4 +1,4 @@
-// The steps of an import. Each works on both sides, from the member that leads.
+// The steps of an import. Each runs on the current primary, and works on both sides.
 #pragma once
 
 #include "model/import_route.hpp"
@@ -17,11 +17,11 @@ inline const char* title_of(Side side) {
   return side == Side::kSource ? "the source" : "this cluster";
 }
 
-// What the operator has asked for, as the check has completed it.
+// What the operator has requested, completed by the check.
 struct ImportPlan {
   std::string source;  // its connection string, without the password
   Words databases;
-  Words left_out;   // roles of the source that arrive as names only, without a login or rights
+  Words left_out;   // roles of the source that are created by name only, without LOGIN or privileges
   Words own_roles;  // of this cluster: they are neither copied nor compared
   bool allows_full_identity = false;
   int source_version = 0;
@@ -29,10 +29,10 @@ struct ImportPlan {
   bool has_way_back = false;
   bool is_cluster = false;  // the source is a Matriarch cluster, which has made a SourceOffer
   bool takes_all = false;   // the operator has named no databases
-  Words may_stay;           // the operator's part of `left_out`: their sessions do not keep a cut from being made
-  Texts settings;           // of the source's server, which this cluster takes over
-  // The SourceOffer is encrypted with it. That lies in the data and this in the store, so neither a backup nor the
-  // store has the password. Empty: it is not encrypted.
+  Words may_stay;           // the roles in `left_out` that the operator named; their sessions do not block a cutover
+  Texts settings;           // of the source's server, which this cluster adopts
+  // Encrypts the SourceOffer. The offer is in the cluster's data and this key is in the store, so neither a backup nor
+  // the store reveals the password. If empty, the offer is not encrypted.
   std::string key;
   int jobs = 4;                      // how many tables are read, or indexes built, at a time
   Words trusted_roles = {};          // their functions may run as a superuser
@@ -52,7 +52,7 @@ inline std::string import_slot(std::size_t index) {
   return fmt::format("matriarch_import_{}", index + 1);
 }
 
-// For a cluster's dynamic configuration: makes those slots permanent, or takes them out.
+// A patch for a cluster's dynamic configuration that makes the import's slots permanent, or removes them.
 inline json::object slots_patch(const ImportPlan& plan, const json::object& dynamic, bool are_wanted) {
   json::object slots;
   for (const std::string& database : plan.databases) {
@@ -64,7 +64,8 @@ inline json::object slots_patch(const ImportPlan& plan, const json::object& dyna
   return {{"slots", slots}};
 }
 
-// How to get into the source, and never in the record. Of a source that is no Matriarch cluster, only the password.
+// The credentials for the source, which are never in the record. Only the password is set unless the source is a
+// Matriarch cluster.
 struct SourceOffer {
   std::string password;
   model::ClusterAddress cluster = {};
@@ -79,16 +80,16 @@ BOOST_DESCRIBE_STRUCT(SourceOffer, (),
 
 struct ImportOrder : ImportPlan {
   std::string id;
-  // Grows from row to row. Each side keeps the highest that it has seen, and refuses a step with a lower one: a step
-  // may still run on a member that has been replaced.
+  // Increases from row to row. Each side keeps the highest epoch that it has seen, and rejects a step with a lower one,
+  // because a step may still be running on a member that has been replaced.
   std::int64_t epoch = 0;
   Side open = Side::kSource;
-  model::ClusterAddress cluster;  // this one
-  std::string offer;              // a SourceOffer as JSON; only until this cluster keeps it
+  model::ClusterAddress cluster;  // this cluster
+  std::string offer;              // a SourceOffer as JSON; only until this cluster has saved it
   std::string proof;              // see Comparison
-  std::string move_clients;       // the site's command
+  std::string move_clients;       // the user's command
   bool without_source = false;
-  Words without_standbys = {};  // of the open side, by name or address: the cut does not wait for them
+  Words without_standbys = {};  // of the writable side, by name or address; the cutover does not wait for them
   Words copy_anew = {};         // as DATABASE.SCHEMA.TABLE
 };
 BOOST_DESCRIBE_STRUCT(ImportOrder, (ImportPlan),
@@ -105,7 +106,8 @@ BOOST_DESCRIBE_STRUCT(ImportFindings, (), (plan, obstacles, losses, changes, not
 
 struct Comparison {
   Words differences;
-  // If there are none: a stamp of both servers and their definitions. The comparison holds while that stays the same.
+  // If there are no differences: a fingerprint of both servers and their definitions. The comparison is valid while the
+  // fingerprint is unchanged.
   std::string proof;
   std::string summary;
 };
@@ -117,11 +119,11 @@ struct ProofState {
 BOOST_DESCRIBE_STRUCT(ProofState, (), (is_void))
 
 struct Replication {
-  std::uint64_t behind = 0;      // bytes of WAL that the closed side has not confirmed
+  std::uint64_t behind = 0;      // bytes of WAL that the inactive side has not acknowledged
   std::uint64_t kept_wal = 0;    // on the source, for our slots
-  std::uint64_t new_tables = 0;  // of the open side, which are not published
+  std::uint64_t new_tables = 0;  // of the writable side, which are not published
   std::string trouble;
-  Words strayed;  // databases in which somebody has written on the closed side
+  Words strayed;  // databases that were written to on the inactive side
 };
 BOOST_DESCRIBE_STRUCT(Replication, (), (behind, kept_wal, new_tables, trouble, strayed))
 

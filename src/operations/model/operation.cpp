@@ -65,7 +65,7 @@ Words Transcript::lines_from(std::int64_t number) const {
 
 std::string fit_for_record(std::string text) {
   const std::size_t end = std::min(text.find("*** Path/Query"), kLongestLine);
-  return end < text.size() ? text.erase(end) + "... (the member's log has the rest)" : text;
+  return end < text.size() ? text.erase(end) + "... (see the member's log for the rest)" : text;
 }
 
 }  // namespace matriarch::operations

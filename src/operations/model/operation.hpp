@@ -1,4 +1,4 @@
-// A long operation as a value: what was asked for, how far it is, and what the members have reported on the way.
+// An operation as a value: what was requested, how far it has got, and what the members have reported so far.
 #pragma once
 
 #include <variant>
@@ -10,12 +10,12 @@
 
 namespace matriarch::operations {
 
-// The ways through a table. kCheck comes first and changes nothing; kForward does the work. kTurning asks the members
-// whether there is a way back, and which: kBack undoes the work, and kBackToKept makes the standby that an upgrade has
-// kept back the primary.
+// The directions of a state machine. kCheck comes first and changes nothing; kForward does the work. kTurning asks the
+// members whether a rollback is possible, and which one: kBack undoes the work, and kBackToKept promotes the standby
+// that an upgrade has kept back.
 BOOST_DEFINE_ENUM_CLASS(Way, kCheck, kForward, kTurning, kBack, kBackToKept)
 
-// A kind's table says what its phases do, and in which order.
+// Each kind's state machine defines what its phases do, and in which order.
 BOOST_DEFINE_ENUM_CLASS(Phase, kCheck, kRoll, kPrepare, kPause, kCheckpoint, kPauseClients, kStop, kHold, kRestore,
                         kLook, kArchiver, kEndRecovery, kUpgrade, kUpgradeStandbys, kExchange, kReset, kStartPrimary,
                         kRestoreStandbys, kStartStandbys, kResumeClients, kArchive, kArchiveKept, kEmpty, kCopy, kEnrol,
@@ -23,14 +23,14 @@ BOOST_DEFINE_ENUM_CLASS(Phase, kCheck, kRoll, kPrepare, kPause, kCheckpoint, kPa
                         kUndo, kResume, kStart, kKeep, kConfigure, kSurvey, kJudge, kSchedule, kVerify, kOffer, kStore,
                         kAdopt, kAdd, kReserve, kReach, kCross, kDrop, kStay)
 
-// kWaits: for a decision of the operator that is part of its plan. kStopped: by a failure, or by the operator.
+// kWaits: for a planned decision by the operator. kStopped: by a failure, or by the operator.
 BOOST_DEFINE_ENUM_CLASS(State, kRunning, kWaits, kStopped, kEnded)
 
 struct RollingRestart {
   std::string to;     // a minor version, as in 15.7: members that run it are done. Empty: a plain restart
   std::string since;  // members that were restarted after this time are done
   Words seen;
-  Texts started_before;  // who was due at the first look -> when its server had started
+  Texts started_before;  // each member that was due at the first check -> when its server had started
   Words done;
   std::string current;
   bool hands_over = false;
@@ -38,21 +38,21 @@ struct RollingRestart {
 };
 BOOST_DESCRIBE_STRUCT(RollingRestart, (), (to, since, seen, started_before, done, current, hands_over, plan))
 
-// What a restore and the trial of a backup have in common: both recover data from the repository.
+// What a restore and a restore test have in common: both recover data from the repository.
 struct Recovering {
   Aim aim;
-  std::string member;  // whose host it happens on
+  std::string member;  // on whose host the recovery runs
   std::string beyond;  // why the archive does not reach the target
 };
 BOOST_DESCRIBE_STRUCT(Recovering, (), (aim, member, beyond))
 
-// A restore in the cluster's place or, if aim.directory is set, into that directory beside the cluster.
+// An in-place restore or, if aim.directory is set, a restore to a temporary instance in that directory.
 struct Restore : Recovering {
   std::string kept_in;
   Reached reached;
   Words warnings;
-  bool has_moved_data = false, may_be_promoted = false;  // both are noted before a member is asked for it
-  bool removes = false;                                  // it only removes what an earlier restore has made there
+  bool has_moved_data = false, may_be_promoted = false;  // both are recorded before the step is requested
+  bool removes = false;                                  // only remove an earlier temporary instance
 };
 BOOST_DESCRIBE_STRUCT(Restore, (Recovering), (kept_in, reached, warnings, has_moved_data, may_be_promoted, removes))
 
@@ -64,11 +64,12 @@ struct MajorUpgrade : UpgradeFacts {
   std::map<std::string, UpgradedStandby> standbys;
   ServerFacts source;
   bool has_statistics = false, damage = false;
-  // Each is set in the record before a member is asked to do it, so the way back knows what may have happened.
+  // Each is set in the record before the step is requested, so that a rollback knows what may have happened.
   bool store_is_reset = false, may_have_run = false, has_served = false, kept_is_given_up = false;
-  // What the members report on the way back: whether the new server has run, and whether the old one still runs.
+  // What the members report during a rollback: whether the new server has run, and whether the old one is still
+  // running.
   bool has_run = false, never_ran = false, primary_runs = false;
-  Words newest;  // who has the newest data
+  Words newest;  // the members with the newest data
 };
 BOOST_DESCRIBE_STRUCT(MajorUpgrade, (UpgradeFacts),
                       (has_backups, obstacles, losses, afterwards, stopped_at, system_id, standbys, source,
@@ -84,14 +85,14 @@ struct BackupRun : Recovering {
   std::int64_t revision = 0;
   std::string newest_file;  // a member whose file we have written, with that revision
   Words lacking;
-  // What the last look at the repository has found.
+  // What the last inspection of the repository has found.
   std::string looked_at, occasion, doubt, unread;
   // While a backup is taken.
   bool takes = false;
-  Words sources;  // the members that it can still be taken from; the first is tried
+  Words sources;  // the members that can still be backed up; the first is tried
   Options lent;
   Taken taken;
-  std::string mishap;  // why it has failed with the last source, or why the trial has
+  std::string mishap;  // why the backup from the last source failed, or why the restore test did
   // Only for `backup setup`.
   std::string stanza, place;
   bool needs_restart = false, is_first = false, has_backups = false, has_retention = false, has_new_file = false;
@@ -107,22 +108,22 @@ struct Rotation {
   Words users, without;
   std::int64_t timeout_ms = 0;
   bool allow_plain_http = false, has_chosen_password = false;
-  Words taking_part;  // whoever has answered once
-  Words fresh;        // the users whose rotation is this one
+  Words taking_part;  // every member that has replied at least once
+  Words fresh;        // the users that get a new password in this run
   Words obstacles, by_hand;
 };
 BOOST_DESCRIBE_STRUCT(Rotation, (),
                       (users, without, timeout_ms, allow_plain_http, has_chosen_password, taking_part, fresh, obstacles,
                        by_hand))
 
-// All secrets that a removed host knows. How far an earlier one has come is read from the members' files.
+// A rotation of all secrets that a removed host knows. An earlier run's progress is read from the members' files.
 struct Renewal : Rotation {
-  bool only_finishes = false;  // it drops what an earlier one has left of the former authority and secret
+  bool only_finishes = false;  // only remove the old CA and secret that an earlier run has left
   bool has_api_password = false, has_store_secret = false, has_console_password = false;
   bool store_has_authority = false;
-  std::string authority;                // the mark of the newest; empty: the cluster has none of its own
-  Words lost_poolers;                   // the roles of those that ran beside a member that is gone
-  Words stores_behind, routers_behind;  // they lack the newest authority or secret
+  std::string authority;                // the mark of the newest CA; empty if the cluster has no CA of its own
+  Words lost_poolers;                   // the roles of poolers on the hosts of former members
+  Words stores_behind, routers_behind;  // those that lack the newest CA or secret
   Words unrenewed;
 };
 BOOST_DESCRIBE_STRUCT(Renewal, (Rotation),
@@ -132,32 +133,32 @@ BOOST_DESCRIBE_STRUCT(Renewal, (Rotation),
 struct StoreMove {
   std::string from, to;  // the sections of the members' files
   std::string system_id;
-  std::string readers;  // that the former store may have
+  std::string readers;  // the programs that may be reading the old store
   Words ours, by_hand;  // whose files are still to be changed: by their agents, or by the operator
-  Words troubles;       // those that the operator has been told of already
+  Words troubles;       // the errors that the operator has already been shown
   bool may_be_closed = false;
 };
 BOOST_DESCRIBE_STRUCT(StoreMove, (), (from, to, system_id, readers, ours, by_hand, troubles, may_be_closed))
 
-// kCut leads to the side that is closed. kCallOff opens the other one again, after a cut has failed.
+// kCut makes the inactive side writable. kCallOff reopens the previous side after a cutover has failed.
 BOOST_DEFINE_ENUM_CLASS(ImportTask, kCopy, kFollow, kCut, kCallOff, kFinish)
 
 struct Import : ImportPlan {
   ImportTask task = ImportTask::kCopy;
   Side open = Side::kSource;  // the only side that may be opened
-  bool has_password = false;  // this cluster keeps it; before that, nothing is done to either side
+  bool has_password = false;  // this cluster has saved it; until then, neither side is changed
   bool was_cut = false;
-  bool must_turn = false;  // the replication still runs towards the open side
+  bool must_turn = false;  // replication still runs towards the writable side
   bool without_source = false;
   int failures = 0;  // in this task
-  Words obstacles;   // while it is checked
-  // While it cuts.
+  Words obstacles;   // during the check
+  // During a cutover.
   std::string proof, move_clients;
   Words without_standbys, copy_anew;
-  bool may_have_moved = false;  // noted before the site's command runs
+  bool may_have_moved = false;  // recorded before the user's command runs
   int cuts_tried = 0;
-  std::string no_cut;  // why the last one was refused or called off
-  // For `status`: why the closed side does not follow, and that somebody has written there, and why both are closed.
+  std::string no_cut;  // why the last cutover was refused or cancelled
+  // For `status`: why the inactive side is not replicating, that it was written to, and why both sides are blocked.
   std::string stalled, strays, shut;
 };
 BOOST_DESCRIBE_STRUCT(Import, (ImportPlan),
@@ -165,29 +166,30 @@ BOOST_DESCRIBE_STRUCT(Import, (ImportPlan),
                        move_clients, without_standbys, copy_anew, may_have_moved, cuts_tried, no_cut, stalled, strays,
                        shut))
 
-// The primary goes to the other site. The record is that of the site which gives it up.
+// Moves the primary to the other site. The record is in the store of the site that gives up the primary.
 struct SiteMove {
   bool may_lose_slots = false;
   std::uint32_t timeline = 0;
-  model::Lsn written;          // before the stop
-  std::int64_t term = 0;       // of the other site: it takes over with this one, or renounces by the next
-  std::string via;             // the member there that is asked; empty: all are
-  Words followers;             // its members that have to get the last checkpoint, the leader first
+  model::Lsn written;  // before the stop
+  // of the other site, which is promoted with this term, or gives up the promotion with its next
+  std::int64_t term = 0;
+  std::string via;             // the member of the other site that is asked; empty: all are
+  Words followers;             // its members that must get the shutdown checkpoint, the leader first
   std::int64_t closed_ms = 0;  // since 1970
-  bool is_released = false;    // noted before the other site is told
+  bool is_released = false;    // recorded before the other site is promoted
   bool has_taken_over = false;
 };
 BOOST_DESCRIBE_STRUCT(SiteMove, (),
                       (may_lose_slots, timeline, written, term, via, followers, closed_ms, is_released, has_taken_over))
 
-// This site follows the other one again, whatever that takes.
+// Makes this site replicate from the other site again, by whatever means are needed.
 struct SiteFollow : UpgradeFacts {
   Addresses source;
-  std::uint32_t timeline = 0;  // of the primary there
-  Words without;               // members that are not asked what only they have
-  bool had_primary = false;    // and has not followed since
+  std::uint32_t timeline = 0;  // of the other site's primary
+  Words without;               // members that are not checked for commits that only they have
+  bool had_primary = false;    // and has not replicated from the other site since
   bool may_have_own_commits = false;
-  ServerFacts system;  // of that primary, if it is another than this site's
+  ServerFacts system;  // of that primary, if its system identifier differs from this site's
 };
 BOOST_DESCRIBE_STRUCT(SiteFollow, (UpgradeFacts),
                       (source, timeline, without, had_primary, may_have_own_commits, system))
@@ -199,24 +201,24 @@ struct Answered {
 };
 BOOST_DESCRIBE_STRUCT(Answered, (), (status, text))
 
-// ---- What every operation has. A member's name is its key in the record (driver/record.cpp). ----
+// ---- What every operation has. Each field's name is its key in the record (driver/record.cpp). ----
 
 struct Identity {
   std::string id, actor;
   std::int64_t began = 0;       // in seconds since 1970; copies of the data that are kept are named after it
-  std::int64_t resumed_ms = 0;  // when the operator last submitted, resumed, stopped or turned it; since 1970
+  std::int64_t resumed_ms = 0;  // when the operator last submitted, resumed, stopped or rolled it back; since 1970
 };
 BOOST_DESCRIBE_STRUCT(Identity, (), (id, actor, began, resumed_ms))
 
-// Where it is in its table.
+// Where the operation is in its state machine.
 struct Position {
   State state = State::kRunning;
   Way way = Way::kCheck;
-  std::optional<Phase> phase;      // nothing: before the first phase of its way
+  std::optional<Phase> phase;      // empty: before the first phase of its Way
   std::string row;                 // empty: before the first row of its phase
   std::int64_t sequence = 0;       // counts the rows that were begun
-  std::int64_t endings = 0;        // when it grows, the members end the steps that they have begun
-  std::optional<Phase> turned_at;  // the phase at which it left the way forward, and would go forward again
+  std::int64_t endings = 0;        // when it increases, the members abort their running steps
+  std::optional<Phase> turned_at;  // the phase at which it left kForward, and would continue
 };
 BOOST_DESCRIBE_STRUCT(Position, (), (state, way, phase, row, sequence, endings, turned_at))
 
@@ -224,9 +226,9 @@ BOOST_DESCRIBE_STRUCT(Position, (), (state, way, phase, row, sequence, endings, 
 struct Participants {
   std::string primary;
   bool without_primary = false;  // the cluster had none, and `primary` is the member that stands in for one
-  Texts members;                 // the URL of each one's API; a rolling restart and a rotation note none
-  Words late;                    // they were silent, and it was safe to leave their part for later
-  Words unstarted;               // they did not stream in time, and it has gone on without waiting longer
+  Texts members;                 // each member's API URL; empty for a rolling restart or a rotation
+  Words late;                    // unreachable members whose steps could safely be postponed
+  Words unstarted;               // members that did not stream in time, and are no longer waited for
   model::Lsn checkpoint;         // at which the primary has stopped
   bool starts_in_pause = false;  // the primary starts as the primary, and not as a standby that is then promoted
 };
@@ -238,25 +240,25 @@ struct Choices {
   bool finishes = false;      // it does not wait for a decision
   bool accepts_loss = false;  // a rollback may lose commits
   bool is_dry_run = false;
-  bool is_attached = false;  // the operator's command drives it, and no agent
+  bool is_attached = false;  // the coordinator is the operator's command, not an agent
 };
 BOOST_DESCRIBE_STRUCT(Choices, (), (finishes, accepts_loss, is_dry_run, is_attached))
 
-// What `status` says of it.
+// What `status` shows.
 struct StatusLine {
   std::string doing;    // shown in place of the phase's sentence
-  std::string stopped;  // why it does not move, in one line; after its end, why it has failed
+  std::string stopped;  // why it is not advancing, in one line; after its end, why it failed
   Words missing;        // the members whose return it waits for, or the standbys whose failure has stopped it
-  Texts offers;         // it only keeps things as they are, until one of these commands comes; with what each does
+  Texts offers;         // the commands that an idle operation is waiting for, each with its effect
 };
 BOOST_DESCRIBE_STRUCT(StatusLine, (), (doing, stopped, missing, offers))
 
-// What it has told the operator.
+// The operation's output for the operator.
 struct Transcript {
   std::int64_t said = 0;  // counts all lines, so that a reader can ask for those that it has not seen
   Words lines;            // only the last are kept
 
-  // "{matriarch}" in a line stands for the way in which the reader calls the program.
+  // "{matriarch}" in a line stands for the command with which the reader invokes the program.
   void say(const std::string& line);
   // The number of the first line that is kept. They count from 0.
   std::int64_t first_kept() const { return said - std::ssize(lines); }
@@ -264,39 +266,39 @@ struct Transcript {
 };
 BOOST_DESCRIBE_STRUCT(Transcript, (), (said, lines))
 
-// ---- What it has only in one state. Each of these is empty otherwise. ----
+// ---- What an operation has only in one state. Each of these is empty otherwise. ----
 
-// Somebody drives it.
+// While it has a coordinator.
 struct DriverLease {
   std::string driver;   // a member's name, or where a command runs
-  std::string runner;   // the token of this driver and row: members run only the steps that come with it
-  std::string beat_at;  // when the record was last written; this stays when the driver lets go
+  std::string runner;   // the token of this coordinator and row; members run only steps that carry it
+  std::string beat_at;  // when the record was last written; kept when the coordinator gives up the record
 };
 BOOST_DESCRIBE_STRUCT(DriverLease, (), (driver, runner, beat_at))
 
-// Something has failed.
+// After a failure.
 struct Trouble {
-  std::string cause;    // the failure for which it goes back by itself; empty if the operator has asked for that
-  std::string failure;  // the one with which it has stopped or ended
+  std::string cause;    // the failure that caused an automatic rollback; empty if the operator requested it
+  std::string failure;  // the failure with which it stopped or ended
 };
 BOOST_DESCRIBE_STRUCT(Trouble, (), (cause, failure))
 
-// It was to go back, for a failure or by --rollback. The operator's next request clears this.
+// After a rollback was attempted, because of a failure or --rollback. The operator's next request clears this.
 struct RollbackAttempt {
-  std::string refusal;         // why it cannot go back
-  std::string stopped_before;  // why it was stopped when --rollback came; after a refusal it stops for that again
-  bool needs_consent = false;  // it could go back if the operator accepted the losses that `refusal` names
+  std::string refusal;         // why no rollback is possible
+  std::string stopped_before;  // why it was stopped before --rollback; after a refusal it stops for that reason again
+  bool needs_consent = false;  // a rollback is possible if the operator accepts the losses in `refusal`
 };
 BOOST_DESCRIBE_STRUCT(RollbackAttempt, (), (refusal, stopped_before, needs_consent))
 
-// It has ended, or a row has already decided with which exit code it will.
+// After the operation has ended, or a row has already decided its exit code.
 struct Ending {
   int exit_code = 0;
-  bool was_seen = false;  // the operator has been shown the end, so the record may be cleared away
+  bool was_seen = false;  // the operator has been shown the outcome, so the record may be removed
 };
 BOOST_DESCRIBE_STRUCT(Ending, (), (exit_code, was_seen))
 
-// Members work for it, or have answered it.
+// While members are running its steps, or after they have replied.
 struct MemberNews {
   Texts progress;                 // of the step that each member runs now
   std::int64_t seconds_left = 0;  // an estimate; 0: not known
@@ -304,7 +306,7 @@ struct MemberNews {
 };
 BOOST_DESCRIBE_STRUCT(MemberNews, (), (progress, seconds_left, answers))
 
-// How far an operation of any kind is.
+// The progress of an operation of any kind.
 struct Progress : Identity, Position, Participants, Choices, StatusLine, Transcript {
   DriverLease lease;
   Trouble trouble;
@@ -313,7 +315,7 @@ struct Progress : Identity, Position, Participants, Choices, StatusLine, Transcr
   MemberNews news;
 };
 
-// What a member tells of one of its database users (POST /matriarch/logins). Passwords are told by their marks.
+// What a member reports about one of its database users (POST /matriarch/logins). Passwords are given as their marks.
 struct UserOfMember {
   Words sections, streams;
   std::string obstacle, next, stored;
@@ -321,8 +323,8 @@ struct UserOfMember {
 };
 BOOST_DESCRIBE_STRUCT(UserOfMember, (), (sections, streams, obstacle, next, stored, server_has_next))
 
-// Secrets, and what is too long for the store. Only its driver has it, so the phases that use it begin anew with the
-// next.
+// Secrets, and data that is too large for the store. Only the coordinator has them, so a new coordinator restarts the
+// phases that use them.
 struct Unwritten {
   std::string secret;  // a chosen password, that of a new embedded store, or that of an import's source
   Texts passwords;
@@ -334,12 +336,12 @@ struct Unwritten {
   Options options;  // of the backup tool, or of the next store
   bool has_own_next_store = false;
   bool allow_plain_http = false;  // for the secrets of the next store
-  bool file_has_secrets = true;   // the newest of the backup tool
+  bool file_has_secrets = true;   // the newest configuration file of the backup tool
   Options configuration_of_other_site;
   PrimaryFacts primary;
   Survey survey;
-  Words lines;   // only for the operator who drives
-  Words events;  // for the history of the agent that drives
+  Words lines;   // shown only by a command that is the coordinator
+  Words events;  // for the event log of the coordinating agent
 };
 
 struct Operation : Progress {
@@ -351,9 +353,9 @@ struct Operation : Progress {
   Operation() = default;
   explicit Operation(Kind of) : kind(std::move(of)) {}
 
-  // The name of the command that begins it, as "restore" or "store move".
+  // The name of the command that starts the operation, such as "restore" or "store move".
   std::string name() const;
-  // The command that takes it back, as "restore --rollback".
+  // The command that rolls it back, such as "restore --rollback".
   std::string rollback_command() const;
   bool goes_back() const { return way == Way::kBack || way == Way::kBackToKept; }
   bool only_checks() const { return way == Way::kCheck || way == Way::kTurning; }
@@ -361,7 +363,7 @@ struct Operation : Progress {
   Words standbys() const;
 };
 
-// Cuts a text to a length that suits the record, and before what pgBackRest quotes of a request, which may be secret.
+// Truncates a text to fit the record, and before any request that pgBackRest quotes, which may contain secrets.
 std::string fit_for_record(std::string text);
 
 }  // namespace matriarch::operations

@@ -7,7 +7,7 @@ namespace matriarch::operations {
 
 inline constexpr const char* kRenewal = "rotate-secrets";
 
-// The marks (node_files::mark_of) of the secret that a member proves itself with, and of one that it accepts too.
+// The marks (node_files::mark_of) of the secret with which a member authenticates, and of a second one that it accepts.
 struct SecretMarks {
   std::string first, second;
 };
@@ -17,9 +17,9 @@ struct MemberSecrets {
   Words obstacles;
   Words unrenewed;  // secrets on its host that the cluster cannot change
   SecretMarks api, store;
-  std::string authority;  // node_files::authority_mark; empty: it has none of the cluster's own
+  std::string authority;  // node_files::authority_mark; empty if the member does not use the cluster's own CA
   bool has_former_authority = false;
-  bool is_certified = false;  // the present authority has signed all of its certificates that are the cluster's
+  bool is_certified = false;  // the current CA has signed all of the member's cluster-issued certificates
   bool store_has_authority = false;
   Words poolers;  // the addresses in matriarch.pgbouncer.hosts
 };
@@ -49,7 +49,7 @@ BOOST_DESCRIBE_STRUCT(MeantAuthority, (), (mark))
 
 struct OwnSessions {
   Words users;
-  Words hosts;  // of the members, whose streams and agents stay
+  Words hosts;  // of the members, whose replication and agent connections are kept
 };
 BOOST_DESCRIBE_STRUCT(OwnSessions, (), (users, hosts))
 
@@ -63,7 +63,7 @@ struct Named {
 };
 BOOST_DESCRIBE_STRUCT(Named, (), (names))
 
-// The step has changed files, and counts as done once its agent has them in force.
+// The step has changed files, and counts as done once its agent has reloaded them.
 struct FilesChanged {
   bool agent_reloads = true;
 };
@@ -73,7 +73,7 @@ namespace step {
 
 inline constexpr Step<Nothing, MemberSecrets> kDescribeSecrets{"describe-secrets", Guard::kOnFiles};
 inline constexpr Step<SecretChange, FilesChanged> kChangeSecret{"change-secret", Guard::kOfOperation};
-// Returns from where the sessions came.
+// Returns the addresses that the sessions came from.
 inline constexpr Step<OwnSessions, Named> kEndOwnSessions{"end-own-sessions", Guard::kOfOperation};
 inline constexpr Step<NewPassword, FilesChanged> kChangeConsole{"change-console-password", Guard::kOfOperation};
 inline constexpr Step<Nothing> kTellConsole{"tell-console-password", Guard::kOfOperation};
@@ -84,7 +84,7 @@ inline constexpr Step<MeantAuthority, FilesChanged> kTakeAuthority{"take-authori
 inline constexpr Step<MeantAuthority, FilesChanged> kRetireAuthority{"retire-former-authority", Guard::kOfOperation};
 inline constexpr Step<MeantAuthority, FilesChanged> kDropAuthority{"drop-former-authority", Guard::kOfOperation};
 
-// Each returns those that do not show the newest secret or authority.
+// Each returns the names of those that do not present the newest secret or CA.
 inline constexpr Step<Nothing, Named> kAskStores{"ask-stores", Guard::kOnFiles};
 inline constexpr Step<Nothing, Named> kAskRouters{"ask-routers", Guard::kOnFiles};
 

@@ -6,17 +6,17 @@
 namespace matriarch::operations {
 
 struct PoolerOrder {
-  std::string tell;  // "PAUSE" or "RESUME"; empty: only try the login
+  std::string tell;  // "PAUSE" or "RESUME"; empty: only test the connection
 };
 BOOST_DESCRIBE_STRUCT(PoolerOrder, (), (tell))
 
 struct TrialOrder {
-  Texts bin_dirs;  // by member; for the others, the programs that they use
+  Texts bin_dirs;  // by member; the other members test their current binaries
 };
 BOOST_DESCRIBE_STRUCT(TrialOrder, (), (bin_dirs))
 
 struct StopOrder {
-  Words member_names;  // who is to get all the WAL
+  Words member_names;  // the members that must receive all WAL
   model::Lsn after;    // a standby replays this first
 };
 BOOST_DESCRIBE_STRUCT(StopOrder, (), (member_names, after))
@@ -46,7 +46,7 @@ BOOST_DESCRIBE_STRUCT(KeepOrder, (), (began))
 
 struct KeptData {
   std::string kept_in;
-  bool has_lost_files = false;  // the configuration, too
+  bool has_lost_files = false;  // including the configuration files
 };
 BOOST_DESCRIBE_STRUCT(KeptData, (), (kept_in, has_lost_files))
 
@@ -75,7 +75,7 @@ struct KeptStore {
 BOOST_DESCRIBE_STRUCT(KeptStore, (), (keep))
 
 struct UnloggedTables {
-  Words names;  // of the first that have rows, each with its database
+  Words names;  // of the first few that have rows, each with its database
   std::size_t more = 0;
 };
 BOOST_DESCRIBE_STRUCT(UnloggedTables, (), (names, more))
@@ -100,8 +100,8 @@ inline constexpr Step<TrialOrder> kTryServer{"try-server", Guard::kOnFiles};
 inline constexpr Step<PoolerOrder> kTellPoolers{"tell-poolers", Guard::kOnFiles};
 inline constexpr Step<StopOrder, Stopped> kStop{"stop", Guard::kOfOperation};
 inline constexpr Step<Nothing> kHold{"hold", Guard::kOfOperation};
-// This is a step, and not a write by the driver: a driver that was replaced must not erase anything when it wakes up,
-// and members refuse its steps.
+// This is a step, and not a write by the coordinator: a coordinator that was replaced must not erase anything when it
+// wakes up, and members reject its steps.
 inline constexpr Step<NewSystem> kResetStore{"reset-store", Guard::kOnData};
 inline constexpr Step<Nothing, Server> kStartAsPrimary{"start-as-primary", Guard::kOfOperation};
 inline constexpr Step<KeepOrder, KeptData> kKeepPromotedData{"keep-promoted-data", Guard::kOfOperation};

@@ -1,4 +1,4 @@
-// The steps of a change between two sites.
+// The steps of `site move` and `site follow`.
 #pragma once
 
 #include "operations/model/upgrade_steps.hpp"
@@ -13,10 +13,10 @@ struct Addresses {
 };
 BOOST_DESCRIBE_STRUCT(Addresses, (), (hosts, ports))
 
-// What a server tells a replication connection.
+// What a server reports over a replication connection.
 struct SeenServer {
   std::string address;
-  std::string failure;  // not empty: nothing else is known
+  std::string failure;  // if set, nothing else is known
   std::string system_id;
   bool is_primary = false;
   bool reads_only_archive = false;
@@ -36,12 +36,12 @@ struct OwnCommitsOrder : Addresses {
 };
 BOOST_DESCRIBE_STRUCT(OwnCommitsOrder, (Addresses), (keeps_wal))
 
-// What a member has, and the primary at those addresses has not.
+// The commits that a member has, and the primary at those addresses lacks.
 struct OwnCommits {
-  model::Lsn from;  // where the two have parted; 0: they have not
+  model::Lsn from;  // where the two have diverged; 0 if they have not
   std::int64_t count = 0;
   std::string first_at, last_at;
-  bool is_counted = true;  // else some of that WAL is gone, and there may be more
+  bool is_counted = true;  // false if some of that WAL is gone, so there may be more
   std::string kept_in;
 };
 BOOST_DESCRIBE_STRUCT(OwnCommits, (), (from, count, first_at, last_at, is_counted, kept_in))
@@ -66,7 +66,7 @@ BOOST_DESCRIBE_STRUCT(CopyCheck, (), (source, own_version, bin_dirs))
 
 namespace step {
 
-// These log in at the addresses, as the agent would for anybody who may set standby_cluster.
+// These steps connect to the given addresses, as the agent would for anyone who may set standby_cluster.
 inline constexpr Step<Addresses, SeenServers> kLookAtServers{"look-at-servers", Guard::kRoutine};
 inline constexpr Step<OwnCommitsOrder, OwnCommits> kFindOwnCommits{"find-own-commits", Guard::kOnFiles};
 inline constexpr Step<CopyCheckOrder, CopyCheck> kCheckCopyOfSite{"check-copy-of-site", Guard::kOnFiles};

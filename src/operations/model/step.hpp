@@ -7,9 +7,9 @@ namespace matriarch::operations {
 
 // When a member agrees to run a step. Each level includes the conditions of those above it.
 enum class Guard {
-  kRoutine,      // of the schedule: changes nothing on this host
-  kOnFiles,      // not where the API is unguarded, or commands are locked
-  kOfOperation,  // for the driver that the record names, one at a time
+  kRoutine,      // used by the schedule; changes nothing on this host
+  kOnFiles,      // refused if the API is unprotected, or commands are locked
+  kOfOperation,  // only for the coordinator that the record names, one at a time
   kOnData,       // while the member is held
 };
 
@@ -27,8 +27,8 @@ struct Step {
   Guard guard;
 };
 
-// What the agent tells a step of the store. It is never taken from the request, because the step sends this node's
-// password to the leader's address.
+// The store's state, as the agent passes it to a step. It is never taken from the request, because the step sends this
+// node's password to the leader's address.
 struct StoreSeen {
   bool has_leader = false;
   std::string leader_url, system_id;

@@ -1,4 +1,4 @@
-// The steps that bring one table back. They need no record, and all but the look for room run on the primary.
+// The steps that restore a single table. They need no record, and all but the disk space check run on the primary.
 #pragma once
 
 #include <array>
@@ -10,7 +10,7 @@ namespace matriarch::operations {
 // A table as the operator has named it.
 struct WantedTable {
   std::string table;          // in SQL's notation: [[DATABASE.]SCHEMA.]TABLE
-  std::string database = {};  // as it is; empty: any
+  std::string database = {};  // unquoted; empty: any
 };
 BOOST_DESCRIBE_STRUCT(WantedTable, (), (table, database))
 
@@ -22,9 +22,9 @@ BOOST_DESCRIBE_STRUCT(TableSearch, (WantedTable), (primary, since))
 
 BOOST_DEFINE_ENUM_CLASS(MishapKind, kDropped, kTruncated, kChanged)
 
-// A transaction that may be the one to undo.
+// A transaction that may be the mistake to undo.
 struct Mishap {
-  // One that has changed fewer rows is taken for the application's ordinary work.
+  // A transaction that has changed fewer rows is assumed to be the application's ordinary work.
   static constexpr std::uint64_t kManyRows = 100;
 
   MishapKind kind = MishapKind::kChanged;
@@ -40,7 +40,7 @@ BOOST_DESCRIBE_STRUCT(Mishap, (), (kind, commit, time, table, deleted, updated))
 // The tables that have, or have had, the wanted name in one schema.
 struct Namesake {
   std::string database;
-  std::string name;  // whole, in SQL's notation; empty: its schema is gone, and the WAL does not tell its name
+  std::string name;  // qualified, in SQL's notation; empty if its schema is gone and the WAL does not have its name
   bool lives = false;
   std::vector<Mishap> mishaps = {};  // the newest first
 };
@@ -54,22 +54,23 @@ struct Namesakes {
 BOOST_DESCRIBE_STRUCT(Namesakes, (), (all, searched_since, gap))
 
 struct TableOrder : WantedTable {
-  Aim aim = {};               // with its plan. The copy lies in `directory` or, without one, beside the data
-  std::uint32_t oid = 0;      // if it is known, it counts in place of the name
+  // with its plan. The temporary instance is in `directory`, or else next to the data directory
+  Aim aim = {};
+  std::uint32_t oid = 0;      // if known, it is used instead of the name
   std::string new_name = {};  // in SQL's notation; empty: its own if that is free, else with "_restored"
-  Words standbys = {};        // the table is to reach them before the copy is removed
+  Words standbys = {};        // these must receive the table before the temporary instance is removed
 };
 BOOST_DESCRIBE_STRUCT(TableOrder, (WantedTable), (aim, oid, new_name, standbys))
 
 struct TablePlan {
   WrittenPlan recovery;
-  std::string directory;  // of the copy
-  Words publications;     // those that will take the table in
+  std::string directory;  // of the temporary instance
+  Words publications;     // those that will include the table
 };
 BOOST_DESCRIBE_STRUCT(TablePlan, (), (recovery, directory, publications))
 
 struct BytesInTablespace {
-  std::uint32_t tablespace = 0;  // its OID in the living cluster
+  std::uint32_t tablespace = 0;  // its OID in the live cluster
   std::uint64_t bytes = 0;
 };
 BOOST_DESCRIBE_STRUCT(BytesInTablespace, (), (tablespace, bytes))
@@ -102,12 +103,13 @@ struct RestoredTable {
   std::string database, name;
   std::uint64_t rows = 0, partitions = 0, indexes = 0, sequences = 0, large_objects = 0;
   Words warnings = {};
-  Words left_out = {};  // the statements that would make its foreign keys, triggers and their like again
+  Words left_out = {};  // the statements that would recreate its foreign keys, triggers and the like
 };
 BOOST_DESCRIBE_STRUCT(RestoredTable, (),
                       (database, name, rows, partitions, indexes, sequences, large_objects, warnings, left_out))
 
-// After a failure. A former primary removes its copy, for the next attempt is made on another member.
+// The state after a failure. A former primary removes its temporary instance, since the next attempt runs on another
+// member.
 struct CopyLeft {
   bool is_primary = true, stays = false;
 };
@@ -123,7 +125,7 @@ inline constexpr Step<RoomForTable, FullDisks> kLookForRoom{"look-for-room", Gua
 inline constexpr Step<TableOrder, RestoredTable> kBringTableBack{"bring-table-back", Guard::kOnFiles};
 inline constexpr Step<TableOrder, CopyLeft> kGiveTableUp{"give-table-up", Guard::kOnFiles};
 
-// No driver could go on with these, so a member ends them when their command has stopped asking how far they are.
+// No coordinator could continue these steps, so a member aborts them when their command stops polling for progress.
 inline constexpr std::array kAttended{kSearchTable.name, kPlanTable.name, kRestoreCopy.name, kBringTableBack.name};
 inline constexpr int kUnattendedSeconds = 10;
 

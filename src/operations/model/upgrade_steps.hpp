@@ -5,7 +5,7 @@
 
 namespace matriarch::operations {
 
-// The version of these steps. A table of one edition cannot drive members of another, so all must have the same.
+// The version of these steps. A state machine of one edition cannot direct members of another, so all must match.
 inline constexpr const char* kEditionOfUpgrade = "5";
 
 // A server as it describes itself. The texts are in the form that initdb takes as options.
@@ -31,7 +31,7 @@ struct UpgradeFacts {
   model::Lsn new_checkpoint;              // at which pg_upgrade has left the new data
   StaleIndexes stale_indexes;
   Words changed_extensions = {};
-  Texts connection_limits = {};  // the former ones, of the databases that are closed until their repair
+  Texts connection_limits = {};  // the original limits of the databases that are blocked until their repair
   bool accepts_stale_text_search = false;
 };
 BOOST_DESCRIBE_STRUCT(UpgradeFacts, (),
@@ -44,14 +44,14 @@ struct UpgradeOrder : UpgradeFacts {
   std::int64_t began = 0;
   model::Lsn checkpoint;   // at which the old primary has stopped
   bool goes_back = false;  // to the standby that was kept back
-  ServerFacts source;      // of a new copy
+  ServerFacts source;      // of a new base backup
 };
 BOOST_DESCRIBE_STRUCT(UpgradeOrder, (UpgradeFacts),
                       (edition, primary, member_names, began, checkpoint, goes_back, source))
 
 struct UpgradeCheckResult {
   Words obstacles;           // each with its remedy
-  Words losses, afterwards;  // the operator must hear of these
+  Words losses, afterwards;  // the operator must be told about these
   Texts bin_dirs;
   StaleIndexes stale_indexes;
   Words changed_extensions = {};
@@ -67,7 +67,7 @@ struct Upgraded {
 BOOST_DESCRIBE_STRUCT(Upgraded, (), (system_id, new_checkpoint, connection_limits))
 
 struct UpgradedStandby {
-  std::string needs_copy;  // why its files are of no use
+  std::string needs_copy;  // why it cannot be upgraded in place
 };
 BOOST_DESCRIBE_STRUCT(UpgradedStandby, (), (needs_copy))
 

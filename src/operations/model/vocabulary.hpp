@@ -1,4 +1,4 @@
-// The types that the whole module uses, and the few things that it does with them everywhere.
+// The types and helper functions that the whole module uses.
 #pragma once
 
 #include <fmt/format.h>
@@ -63,7 +63,8 @@ T decode(const json::object& object) {
   reader.read(document, value);
   if (reader.misfit() != nullptr) {
     const std::string misfit = json::serialize(*reader.misfit());
-    throw Failure("a document is not as this version writes it: " + misfit.substr(0, 40) + " does not fit its place");
+    throw Failure("a document does not have the format that this version expects: " + misfit.substr(0, 40) +
+                  " has an unexpected type or value");
   }
   return value;
 }

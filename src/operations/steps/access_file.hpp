@@ -14,14 +14,14 @@ struct FileReader {
 };
 FileReader local_files();
 
-// The text with all that it takes from other files, by `include` or "@file". pg_hba_file_rules would not do: it does
-// not tell "all" from all, and changes the options.
+// The file's text, with every `include` and "@file" expanded. pg_hba_file_rules is not enough: it does not distinguish
+// "all" from all, and it changes the options.
 std::string written_out(const FileReader& files, const fs::path& file);
 
 // Without comments and empty lines.
 Words rules_in(std::string_view text);
 
-// Whether that text has the lines that the shared configuration gives a primary. `key` is "pg_hba" or "pg_ident".
+// Whether `text` has the lines that the dynamic configuration gives a primary. `key` is "pg_hba" or "pg_ident".
 bool are_shared(const json::object& dynamic, const std::string& key, std::string_view text);
 
 }  // namespace matriarch::operations
