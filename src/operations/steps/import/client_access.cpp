@@ -13,15 +13,15 @@ using model::HbaRule;
 constexpr const char* kMayReadRules = R"(
 SELECT has_function_privilege('pg_hba_file_rules()', 'execute'))";
 
-// For a role that may not read the file. This function does not show options as they were written, so a line that has
-// any counts as one that rejects.
+// For a role that may not read the file. pg_hba_file_rules() does not show options as they were written, so a line with
+// options is treated as `reject`.
 constexpr const char* kShownRules = R"sql(
 SELECT concat_ws(' ', type, (SELECT string_agg(CASE WHEN name ~ '[\s,#"]' THEN '"' || replace(name, '"', '""') || '"' ELSE name END, ',')
     FROM unnest(database) name), (SELECT string_agg(CASE WHEN name ~ '[\s,#"]' THEN '"' || replace(name, '"', '""') || '"' ELSE name END, ',')
     FROM unnest(user_name) name), address, netmask, CASE WHEN options IS NULL THEN auth_method ELSE 'reject' END)
 FROM pg_hba_file_rules() WITH ORDINALITY ORDER BY ordinality)sql";
 
-// Nothing shows the rules that are in force, so the files must be those that the server has loaded.
+// No view shows the rules that are in force, so the files must be unchanged since the server loaded them.
 constexpr std::string_view kReadFile = R"(
 SELECT pg_read_file({0}, 0, 1048576), modification > pg_conf_load_time() FROM pg_stat_file({0}, true) WHERE size IS NOT NULL)";
 constexpr std::string_view kListFiles = R"(
@@ -33,8 +33,9 @@ struct ServerRules {
 
 ServerRules read_rules(Session& server, Side side) {
   if (!server.ask("SELECT FROM pg_hba_file_rules() WHERE type IS NULL").empty())
-    throw Failure(fmt::format("the pg_hba.conf of {} has an error, which pg_hba_file_rules shows. Fix it, and reload",
-                              title_of(side)));
+    throw Failure(
+        fmt::format("pg_hba.conf on {} contains an error. Find it in pg_hba_file_rules, fix it, and reload the server",
+                    title_of(side)));
   if (server.ask_one("SHOW is_superuser") != "on") return {server.ask_column(kShownRules), {}};
   const auto read = [&](const fs::path& file) -> std::optional<std::string> {
     const auto rows = server.ask(fmt::format(kReadFile, sql_literal(file)));
@@ -57,7 +58,7 @@ ServerRules rules_of(const Sides& sides, Side side) {
   return read_rules(server, side);
 }
 
-// Those of the first standby that answers, or else of the primary.
+// The rules of the first standby that responds, or of the primary if none does.
 ServerRules rules_of_source_standby(const Sides& sides) {
   for (const Login& host : sides.hosts(Side::kSource)) {
     std::optional<Session> server;
@@ -67,7 +68,7 @@ ServerRules rules_of_source_standby(const Sides& sides) {
   return rules_of(sides, Side::kSource);
 }
 
-// A map is part of a rule's method.
+// A user name map counts as part of the rule's authentication method.
 HbaRules for_comparison(const ServerRules& server) {
   HbaRules rules = model::parse_hba(server.hba);
   for (HbaRule& rule : rules) {
@@ -78,7 +79,8 @@ HbaRules for_comparison(const ServerRules& server) {
   return rules;
 }
 
-// Over the network. The superuser is among them only if the agent does not use the Unix socket.
+// The roles that this cluster uses over the network. They include the superuser only if the agent does not use the Unix
+// socket.
 Words own_remote_roles(const Node& node) {
   const model::PostgresSettings& own = node.settings.postgresql;
   Words roles{own.replication.username, own.rewind.value_or(own.superuser).username, kOurName};
@@ -98,7 +100,7 @@ std::vector<std::pair<model::Router, model::RouterAccess>> routers_of(const Node
   return routers;
 }
 
-// Local connections count only between two clusters, which may share their hosts.
+// Local connections are compared only between two Matriarch clusters, which may share their hosts.
 HbaRules not_compared(const Sides& sides) {
   const auto quoted = [](Words roles) {
     std::ranges::transform(roles, roles.begin(), sql_name);
@@ -110,10 +112,10 @@ HbaRules not_compared(const Sides& sides) {
                                        sides.order.is_cluster ? quoted(roles_of_members(sides.node)) : "all")});
 }
 
-// This cluster's lines, as far as they concern the logins that are not compared.
+// This cluster's lines, restricted to the roles that are not compared.
 Words own_lines(const Sides& sides, const Words& hba) {
   Words lines;
-  // A PgBouncer that cannot read the users and rules any more would go by its last ones for ever.
+  // A PgBouncer that can no longer read the users and rules would keep its last ones forever.
   for (const auto& [router, access] : routers_of(sides.node)) {
     if (router.is_pooler() && !has(lines, access.line_for_own_login())) lines.push_back(access.line_for_own_login());
   }
@@ -133,8 +135,9 @@ Words own_lines(const Sides& sides, const Words& hba) {
   return lines;
 }
 
-// Of a source that is no cluster of ours, the lines say who gets in, but do not lower this cluster's standard: it keeps
-// its own local lines, asks for a SCRAM password in place of a weaker one or none, and for TLS if it has that.
+// If the source is not a Matriarch cluster, its lines decide who may connect, but must not weaken this cluster's
+// security. This cluster keeps its own local lines, requires SCRAM instead of a weaker password method or `trust`, and
+// requires TLS if it has a certificate.
 ServerRules adapted(const Sides& sides, ServerRules source) {
   if (sides.order.is_cluster) return source;
   const bool has_tls = sides.node.settings.postgresql.parameters.contains("ssl_cert_file");
@@ -147,7 +150,8 @@ ServerRules adapted(const Sides& sides, ServerRules source) {
   return source;
 }
 
-// Whether the shared configuration decides, and admits everybody: then no restriction of the operator's is lost.
+// Whether pg_hba comes from the dynamic configuration and admits everybody. Replacing it then loses no restriction that
+// the user has made.
 bool is_replaceable(const Sides& sides, const ServerRules& own) {
   const HbaRules everybody = model::parse_hba({"hostssl all all all scram-sha-256"});
   return are_shared(sides.node.dynamic, "pg_hba", joined(own.hba, "\n")) &&
@@ -161,26 +165,28 @@ Words differences(const Sides& sides, const ServerRules& source, const ServerRul
   for (const Widening& one :
        widenings(for_comparison(opens_source ? own : source),
                  for_comparison(opens_source ? adapted(sides, source) : own), not_compared(sides))) {
-    // A plain server has always admitted its own clients. Only a line that is meant to keep one out stops the rollback.
+    // A plain server has always admitted its own clients, so only an explicit `reject` line blocks the rollback.
     if (opens_source && !sides.order.is_cluster && !one.is_explicit) continue;
-    lines.push_back(fmt::format("by '{}', {} would admit clients {}", model::without_secrets(one.admitted_by),
-                                title_of(other(sides.order.open)),
+    lines.push_back(fmt::format("with the line '{}', {} would admit clients {}",
+                                model::without_secrets(one.admitted_by), title_of(other(sides.order.open)),
                                 one.rejected_by.empty()
-                                    ? fmt::format("for whom {} has no line", title_of(sides.order.open))
-                                    : fmt::format("that {} rejects by '{}'", title_of(sides.order.open),
+                                    ? fmt::format("that match no line on {}", title_of(sides.order.open))
+                                    : fmt::format("that {} rejects with the line '{}'", title_of(sides.order.open),
                                                   model::without_secrets(one.rejected_by))));
   }
   return lines;
 }
 
-// The server sees a router's address, and HAProxy sees no user: a line for both can get lost between them.
+// The server sees only the router's address, and HAProxy does not see the user name. So neither may be able to enforce
+// a line that depends on both.
 Words bypasses_of(const Sides& sides, const Words& hba) {
   Words lines;
   if (sides.order.open != Side::kSource) return lines;
   for (const auto& [router, access] : routers_of(sides.node)) {
     if (const Words found = access.bypasses(model::parse_hba(hba)); !found.empty())
-      lines.push_back(fmt::format("{} would admit {}, whom pg_hba rejects. Its `route` command names the remedies",
-                                  router.title(), model::first_few(found)));
+      lines.push_back(
+          fmt::format("{} would admit {}, which pg_hba rejects. Run `route` for that router to see the remedies",
+                      router.title(), model::first_few(found)));
   }
   return lines;
 }
@@ -190,29 +196,30 @@ void describe_lines(const Sides& sides, ImportFindings& found) {
   if (taken.pg_hba.empty()) {
     const Words wider = differences(sides, rules_of(sides, Side::kSource), rules_of(sides, Side::kTarget));
     found.notes.push_back(
-        wider.empty() ? "This cluster keeps its own pg_hba, which admits nobody whom the source rejects."
-                      : "This cluster keeps its own pg_hba. The cutover is refused until you have changed it: " +
-                            joined(wider, "; "));
+        wider.empty()
+            ? "This cluster keeps its own pg_hba, which admits no client that the source rejects."
+            : "This cluster keeps its own pg_hba. The cutover will be refused until you fix these differences: " +
+                  joined(wider, "; "));
     return;
   }
   Words shown;
   std::ranges::transform(taken.pg_hba, std::back_inserter(shown), model::without_secrets);
-  found.notes.push_back("This cluster takes the source's pg_hba, after lines for its own roles:\n  " +
+  found.notes.push_back("This cluster will use the source's pg_hba lines, after the lines for its own roles:\n  " +
                         joined(shown, "\n  "));
   for (const std::string& bypass : bypasses_of(sides, taken.pg_hba))
-    found.notes.push_back("The cutover is refused while " + bypass + ".");
+    found.notes.push_back("The cutover will be refused as long as " + bypass + ".");
   const int version = Session(sides.login(Side::kTarget)).connection().server_version();
   for (const Words& lines : {taken.pg_hba, taken.pg_hba_replica}) {
     for (const HbaRule& rule : model::parse_hba(lines, version)) {
       const bool needs_authority = rule.method == "cert" || mentions(joined(rule.options, " "), "clientcert=");
       std::string mistake = rule.mistake;
       if (needs_authority && !sides.node.settings.postgresql.parameters.contains("ssl_ca_file"))
-        mistake = "it needs ssl_ca_file";
-      if (rule.method == "radius" && version >= 190000) mistake = "PostgreSQL 19 has no RADIUS";
+        mistake = "it requires ssl_ca_file";
+      if (rule.method == "radius" && version >= 190000) mistake = "PostgreSQL 19 does not support RADIUS";
       if (!mistake.empty())
-        found.obstacles.push_back(
-            fmt::format("this cluster cannot use the pg_hba line '{}': {}. Change it at the source, or add --keep-hba",
-                        model::without_secrets(rule.text), mistake));
+        found.obstacles.push_back(fmt::format(
+            "this cluster cannot use the pg_hba line '{}': {}. Change the line on the source, or add --keep-hba",
+            model::without_secrets(rule.text), mistake));
     }
   }
 }
@@ -225,9 +232,8 @@ void plan_hba(const Sides& sides, ImportFindings& found) {
     found.losses.emplace_back("pg_hba, because of --keep-hba: this cluster may admit clients that the source rejects");
   else if (!found.plan.reads_hba)
     found.losses.emplace_back(
-        "pg_hba, which the role of --from may not read. Repeat the source's restrictions here by `{matriarch} hba "
-        "add`, "
-        "or GRANT EXECUTE ON FUNCTION pg_hba_file_rules to that role");
+        "pg_hba, because the --from role may not read it. Recreate the source's restrictions in this cluster with "
+        "`{matriarch} hba add`, or GRANT EXECUTE ON FUNCTION pg_hba_file_rules to that role");
   else if (const std::string why = failure_of([&] { describe_lines(sides, found); }); !why.empty())
     found.obstacles.push_back(why);
 }
@@ -248,7 +254,7 @@ AccessFiles lines_to_take(const Sides& sides) {
   return files;
 }
 
-// A standby is compared with a standby, for they may have other rules than their primaries.
+// A standby is compared with a standby, because standbys may have different rules from their primaries.
 Remarks compare_hba(const Sides& sides) {
   const bool is_standby = ask_one(sides.login(Side::kTarget), "SELECT pg_is_in_recovery()") == "t";
   const ServerRules source = is_standby ? rules_of_source_standby(sides) : rules_of(sides, Side::kSource);

@@ -16,8 +16,8 @@ SELECT coalesce(rolname, 'public') AS name, bool_or(is_grantable) AS is_grantabl
 FROM pg_database, aclexplode(coalesce(datacl, acldefault('d', datdba))) LEFT JOIN pg_roles r ON r.oid = grantee
 WHERE datname = current_database() AND privilege_type = 'CONNECT' GROUP BY 1)";
 
-// A session that has passed the check of its privilege holds a lock on its database until pg_stat_activity shows it.
-// So the locks are read first, and both by statements of their own.
+// A new session that has passed the CONNECT check holds a lock on its database until it appears in pg_stat_activity. So
+// pg_locks is read first, and each view in a separate statement.
 constexpr std::string_view kSessionsThatBegin = R"(
 SELECT FROM pg_locks JOIN pg_database d ON d.oid = objid
 WHERE locktype = 'object' AND classid = 'pg_database'::regclass AND mode = 'RowExclusiveLock' AND datname = ANY ({}))";
@@ -34,8 +34,8 @@ constexpr std::string_view kSessionsOfRoles = R"(
 SELECT DISTINCT usename FROM pg_stat_activity WHERE datname = ANY ({}) AND usename = ANY ({}) AND usename !~ '{}'
   AND coalesce(backend_type, 'client backend') = 'client backend' AND application_name !~ '^(Matriarch|Patroni)')";
 
-// Rows of a transaction and its role. pg_locks and backend_xid need no pg_read_all_stats. A provider's transaction
-// counts only if it has written.
+// Returns each open transaction with its role. pg_locks and backend_xid do not need pg_read_all_stats. A cloud
+// provider's transaction counts only if it has written.
 constexpr std::string_view kOpenTransactions = R"(
 SELECT virtualxid, usename FROM pg_stat_activity JOIN pg_locks USING (pid)
 WHERE locktype = 'virtualxid' AND virtualxid = virtualtransaction AND datname = ANY ({})
@@ -65,17 +65,18 @@ std::string grantee_in_sql(const std::string& name) {
 
 void end_all_sessions(const Sides& sides, Session& server, const system::Wait& pause) {
   const std::string beginning = fmt::format(kSessionsThatBegin, sql_array(sides.order.databases));
-  // Clients that are turned away hold that lock too, for a moment. Once it was free, nobody is on the way in.
+  // Rejected clients briefly hold the lock too. Once it has been seen free, no admitted session is still starting.
   bool may_be_on_the_way = true;
   for (system::Wait wait(system::kNoLimit, 1ms); wait.again();) {
     may_be_on_the_way = may_be_on_the_way && !server.ask(beginning).empty();
     if (end_sessions(server, sides.order.databases) == 0 && !may_be_on_the_way) return;
-    if (pause.is_over()) throw Failure(fmt::format("sessions at {} have not ended", title_of(sides.order.open)));
+    if (pause.is_over())
+      throw Failure(fmt::format("timed out waiting for the sessions on {} to terminate", title_of(sides.order.open)));
   }
 }
 
-// The sessions of these roles may stay, but a transaction of theirs could commit after the cutover. A monitor's query
-// has ended after a moment.
+// Sessions of these roles may remain, but their transactions could commit after the cutover. The wait lets short
+// queries, such as those of monitoring, finish.
 Words roles_in_transactions(const Sides& sides, Session& server) {
   const std::string query =
       fmt::format(kOpenTransactions, sql_array(sides.order.databases), sql_array(sides.order.may_stay), kOfProvider);
@@ -93,7 +94,7 @@ Words roles_in_transactions(const Sides& sides, Session& server) {
 
 struct LastWords {
   std::int64_t mark = 0;
-  std::string quiet_from;  // a position just after it
+  std::string quiet_from;  // a WAL position just after the mark
   std::string take_along;  // statements for the other side
 };
 
@@ -106,7 +107,7 @@ LastWords send_last_mark(Database& database) {
               fmt::format(kTakeAlong, fmt::arg("locked_out", as_json(database.open(), "matriarch_import.locked_out")))};
 }
 
-// The subscription decodes all of the open side up to that position. The last change in it must be our mark.
+// The subscription decodes the writable side's WAL up to `upto`. The last change that it finds must be our mark.
 void prove_silence(Database& database, const std::string& quiet_from, const std::string& upto,
                    const system::Wait& limit) {
   const Side open = database.sides.order.open;
@@ -116,9 +117,9 @@ void prove_silence(Database& database, const std::string& quiet_from, const std:
   }
   if (database.closed().ask_one(
           fmt::format("SELECT '{}'::pg_lsn > '{}'", database.last_applied(other(open)), quiet_from)) == "t")
-    throw Failure(fmt::format("somebody has written to {} on {} after it was closed. These roles can: {}",
-                              database.name, title_of(open),
-                              joined(never_locked_out(database.sides, database.open()), ", ")));
+    throw Failure(fmt::format(
+        "database {} on {} was written to after applications were locked out. These roles can still write to it: {}",
+        database.name, title_of(open), joined(never_locked_out(database.sides, database.open()), ", ")));
 }
 
 }  // namespace
@@ -146,7 +147,8 @@ void let_in(Database& database, Side side) {
   session.ask("BEGIN; " + database.claim());
   std::string statements;
   if (session.ask_one("SELECT is_closed FROM matriarch_import.state") == "t") {
-    // The way back needs its privilege until the end, and the members go on logging in to their database.
+    // Reverse replication needs its CONNECT privilege until the import ends, and the members keep connecting to their
+    // own database.
     const bool is_members = side == Side::kTarget && database.name == database.sides.node.settings.postgresql.database;
     for (const std::string& keeper : is_members ? Words() : without(keepers_at(database.sides, session), {kOurName}))
       statements += fmt::format("REVOKE CONNECT ON DATABASE {} FROM {}; ", sql_name(database.name), sql_name(keeper));
@@ -171,12 +173,14 @@ std::string why_not_closable(const Sides& sides, Session& server) {
   if (const Words in = server.ask_column(fmt::format(kSessionsOfRoles, databases, sql_array(roles), kOfProvider));
       !in.empty()) {
     return fmt::format(
-        "{} has sessions of {}, which cannot be locked out. End them, and let applications log in as other roles",
+        "{} has sessions of roles that cannot be locked out: {}. Terminate these sessions, and have applications "
+        "connect as other roles",
         title_of(sides.order.open), some_of(in));
   }
   if (const Words busy = roles_in_transactions(sides, server); !busy.empty())
     return fmt::format(
-        "{} has open transactions of {}, which could commit after the cutover. Commit them or roll them back",
+        "{} has open transactions that could commit after the cutover, of these roles: {}. Commit them or roll them "
+        "back",
         title_of(sides.order.open), some_of(busy));
   const Words prepared =
       server.ask_column(fmt::format("SELECT gid FROM pg_prepared_xacts WHERE database = ANY ({})", databases));
@@ -208,7 +212,7 @@ void hand_over(Sides& sides) {
   const system::Wait to_receive(limit, 0ms);
   for (const auto& [database, words] : std::views::zip(sides.databases, last)) {
     prove_silence(database, words.quiet_from, upto, to_receive);
-    // This commit waits for the synchronous standbys. So they also have all that has arrived before it.
+    // This commit waits for the synchronous standbys, so they also have everything that was replicated before it.
     database.closed().ask(database.claim() + words.take_along);
   }
 }

@@ -1,9 +1,9 @@
-// For a few tables at a time:
+// The tables are compared a few at a time:
 //
-//   1. On the closed side the table of the mark is locked, so that replication will stop before the next mark.
-//   2. On the open side their writers are held for some milliseconds, while a snapshot is taken and a mark is sent.
-//   3. When replication has stopped at that mark, the closed side takes its snapshot, and replication goes on.
-//   4. Both snapshots are hashed at leisure.
+// 1. The inactive side locks the table `mark`, so that replication will stop before the next mark.
+// 2. The writable side blocks the tables' writers for some milliseconds, to take a snapshot and send a mark.
+// 3. When replication has stopped at that mark, the inactive side takes its snapshot, and replication resumes.
+// 4. Both snapshots are hashed, without blocking writers.
 #include "operations/steps/import/comparison.hpp"
 
 #include <future>
@@ -17,17 +17,17 @@
 namespace matriarch::operations::importing {
 namespace {
 
-constexpr std::size_t kMostTablesAtOnce = 40;  // the server's table of locks is the applications' too
+constexpr std::size_t kMostTablesAtOnce = 40;  // the server's lock table is shared with the applications
 constexpr std::uint64_t kMostBytesAtOnce = 256U << 20U;
 constexpr model::Milliseconds kToCatchUp = 10min;
 
-// Columns go by their names, for a restore may change their order in a table that inherits.
+// Columns are ordered by name, because a restore may change their order in a child table.
 constexpr std::string_view kTablesToCompare = R"(
 SELECT name, pg_table_size(oid), array_to_string(ARRAY(SELECT 't.' || quote_ident(attname) FROM pg_attribute
   WHERE attrelid = imported.oid AND attnum > 0 AND NOT attisdropped ORDER BY attname), ', ')
 FROM imported ORDER BY 2)";
 
-// A sum does not depend on the order of the rows, and counts each as often as it is there.
+// A sum does not depend on the order of the rows, and counts every duplicate row.
 constexpr std::string_view kDigest = R"(
 SELECT count(*), sum(('x' || encode(substr(sha256(convert_to(ROW({})::text, getdatabaseencoding())), 1, 8), 'hex'))::bit(64)::bigint)
 FROM ONLY {} t)";
@@ -47,7 +47,7 @@ struct ComparedTable {
 };
 using Tables = std::vector<ComparedTable>;
 
-// The lock keeps TRUNCATE away, which a snapshot does not survive.
+// The lock blocks TRUNCATE, which is not MVCC-safe.
 void take_snapshot(Session& reader, const Words& tables) {
   reader.ask(
       fmt::format("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL idle_in_transaction_session_timeout = 0; "
@@ -76,7 +76,7 @@ class RowComparison {
       left.push_back({row[0], row[2], std::stoull(row[1])});
     const std::uint64_t all_bytes = bytes_of(left) + 1;
     while (!left.empty()) {
-      tell_progress(fmt::format("{} % of the {} in {}; at {}", 100 - 100 * bytes_of(left) / all_bytes,
+      tell_progress(fmt::format("{} % of {} in {}; comparing {}", 100 - 100 * bytes_of(left) / all_bytes,
                                 checks::bytes_text(all_bytes), database_.name, left.front().name));
       const Words names = snapshots_of_first(left);
       const auto others =
@@ -92,7 +92,7 @@ class RowComparison {
                                  [](const ComparedTable& table) { return table.bytes; });
   }
 
-  // Returns the tables that the snapshots are good for. The first one is among them.
+  // Returns the tables for which the snapshots are valid. These always include the first of `tables`.
   Words snapshots_of_first(const Tables& tables) {
     Words wanted;
     std::uint64_t bytes = 0;
@@ -113,8 +113,9 @@ class RowComparison {
         session->ask("ROLLBACK");
       await_end_of_holders(wanted.front(), limit == kLongestPatience, wait);
     }
-    throw Failure(fmt::format("{}: {} cannot be compared, for transactions or VACUUM have held it for 30 minutes",
-                              database_.name, wanted.front()));
+    throw Failure(
+        fmt::format("{}: cannot compare {}, because transactions or VACUUM have kept it locked for 30 minutes",
+                    database_.name, wanted.front()));
   }
 
   Words try_snapshots(const Words& wanted, model::Milliseconds patience) {
@@ -122,7 +123,7 @@ class RowComparison {
     database_.await_mark(database_.send_mark(), kToCatchUp);
     closed.ask(
         "BEGIN; SET LOCAL idle_in_transaction_session_timeout = '30s'; LOCK matriarch_import.mark IN SHARE MODE");
-    // If this host is lost now, the writers go on after a second. They do not wait for a standby, either.
+    // If this host fails now, the writers continue after a second. They do not have to wait for a standby either.
     Words held = open.ask_column(
         fmt::format("BEGIN; {}SET LOCAL lock_timeout = {}; SET LOCAL idle_in_transaction_session_timeout = '1s'; "
                     "SET LOCAL synchronous_commit = local; SELECT matriarch_import.hold_writes({})",
@@ -130,14 +131,14 @@ class RowComparison {
     take_snapshot(open_reader_, held);
     open.ask("UPDATE matriarch_import.mark SET number = number + 1; COMMIT");
     for (system::Wait wait(kToCatchUp, 2ms); closed.ask(kStoppedAtMark).empty();) {
-      if (!wait.again()) throw Failure(database_.name + ": replication has come to a standstill");
+      if (!wait.again()) throw Failure(database_.name + ": replication has stalled");
     }
     take_snapshot(closed_reader_, held);
     closed.ask("COMMIT");
     return held;
   }
 
-  // While we wait for a lock, writers wait behind us. So we do not ask again until those who had it are gone.
+  // While we wait for a lock, writers queue behind us. So we do not retry until its holders have finished.
   void await_end_of_holders(const std::string& table, bool is_vacuum_among_them, system::Wait& wait) {
     const std::string look =
         fmt::format(kHolders, sql_literal(table), is_vacuum_among_them ? "" : "ShareUpdateExclusiveLock");
@@ -155,7 +156,7 @@ class RowComparison {
       result.rows += std::stoull(expected[i][0]);
       if (expected[i] == found[i]) continue;
       result.differences.push_back(fmt::format(
-          "{}: the rows of {} differ. There are {} on {}, and {} on {}. To replace the latter, add --copy-anew {}",
+          "{}: the rows of {} differ. There are {} on {}, and {} on {}. To copy the table again, add --copy-anew {}",
           database_.name, tables[i].name, expected[i][0], title_of(open), found[i][0], title_of(other(open)),
           model::shell_word(database_.name + "." + tables[i].name)));
     }

@@ -1,4 +1,4 @@
-// The proof that every row is equal, made while applications go on writing.
+// Proves that every row is equal on both sides, while applications keep writing.
 #pragma once
 
 #include "operations/steps/import/sides.hpp"
@@ -10,7 +10,7 @@ struct ComparedRows {
   Words differences;
 };
 
-// Each table is read on both sides at the same point of the stream of changes.
+// Each table is read on both sides at the same point in the replication stream.
 void compare_rows(Database& database, ComparedRows& so_far);
 
 }  // namespace matriarch::operations::importing

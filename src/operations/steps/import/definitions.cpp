@@ -19,9 +19,9 @@
 namespace matriarch::operations::importing {
 namespace {
 
-// Roles, and the properties of these databases, as the statements that would make them. They read the same in every
-// version, so one list serves to copy and to compare. pg_dumpall would also overwrite this cluster's own roles.
-// Who may connect is not among them: that goes along with each cut. Lists in settings are quoted as pg_dump does.
+// Roles, and the properties of these databases, as the statements that would create them. The text is the same in every
+// version, so one list serves both to copy and to compare. pg_dumpall would also overwrite this cluster's own roles.
+// CONNECT privileges are left out, because each cutover copies them. Lists in settings are quoted as in pg_dump.
 constexpr std::string_view kRolesAndDatabases = R"sql(
 WITH named AS (SELECT *, quote_ident(rolname) AS name, rolname !~ '^pg_' AS is_made FROM pg_roles
     WHERE rolname <> ALL ({own}) AND rolname <> 'matriarch_import'),
@@ -82,7 +82,7 @@ SELECT format('TEMPLATE template0 ENCODING %L LC_COLLATE %L LC_CTYPE %L', pg_enc
     ELSE CASE WHEN {} >= 150000 THEN ' LOCALE_PROVIDER libc' ELSE '' END END
 FROM pg_database d, to_jsonb(d) more WHERE datname = current_database())";
 
-// The agents are connected to the database postgres, so that cannot be dropped. It becomes as initdb has left it.
+// The agents are connected to the database postgres, so it cannot be dropped. It is reset to its state after initdb.
 constexpr std::string_view kEmptyInPlace = R"(DO $$ DECLARE statement text; BEGIN
   FOR statement IN SELECT format('DROP EVENT TRIGGER %I', evtname) FROM pg_event_trigger e WHERE NOT EXISTS (
       SELECT FROM pg_depend WHERE classid = 'pg_event_trigger'::regclass AND objid = e.oid AND deptype = 'e')
@@ -101,7 +101,8 @@ constexpr std::string_view kEmptyInPlace = R"(DO $$ DECLARE statement text; BEGI
   GRANT CONNECT, TEMPORARY ON DATABASE postgres TO PUBLIC;
 END $$)";
 
-// Temporary tables come and go. TRUNCATE and ANALYZE write rows of pg_class anew, so of that the content counts.
+// Temporary tables are ignored. TRUNCATE and ANALYZE rewrite rows of pg_class, so their content is hashed, and not
+// their xmin.
 constexpr std::string_view kStamp = R"(
 WITH tables AS (SELECT oid, ROW(oid, relname, relnamespace, relowner, relacl, relpersistence, relreplident,
     relrowsecurity, relforcerowsecurity, relispartition, reloptions)::text AS says
@@ -142,14 +143,14 @@ void restore_schema(Database& database, const std::string& into) {
   const Scratch scratch;
   const fs::path file = scratch.path() / "schema.sql";
   must(system::write_atomically(file, dump_schema(database.sides, Side::kSource, database.name)));
-  // The source may have got a function since the check.
+  // A function may have been created on the source since the check.
   if (const std::string why = why_code_is_untrusted(database, Side::kSource); !why.empty()) throw Failure(why);
   const std::string failure = failure_of([&] {
     run({database.sides.node.bin_dir() / "psql", "--no-password", "--no-psqlrc", "--quiet", "--set=ON_ERROR_STOP=1",
          "--dbname=" + database.sides.for_program(Side::kTarget, into, scratch), "--file=" + file.string()});
   });
   if (!failure.empty())
-    throw Failure(fmt::format("the schema of {} cannot be restored here. {}", database.name, failure));
+    throw Failure(fmt::format("could not restore the schema of {} in this cluster. {}", database.name, failure));
 }
 
 void create_like(Database& database, Session& target, const std::string& name) {
@@ -164,7 +165,7 @@ void discard_database(const Sides& sides, Session& target, const std::string& na
     target.ask(fmt::format("DROP DATABASE IF EXISTS {} (FORCE)", sql_name(name)));
 }
 
-// A database whose copy was cut short is made anew.
+// A database whose copy was interrupted is recreated.
 void copy_schema(Database& database) {
   const Sides& sides = database.sides;
   Session target(sides.login(Side::kTarget, kOurName));
@@ -173,18 +174,20 @@ void copy_schema(Database& database) {
     Session inside(sides.login(Side::kTarget, database.name));
     if (inside.ask_one("SELECT to_regnamespace('matriarch_import') IS NOT NULL") == "t") return;
     if (!has(sides.made("database"), database.name) && (database.name != "postgres" || has_contents(inside)))
-      throw Failure(fmt::format("somebody has made or used the database {} in this cluster meanwhile", database.name));
+      throw Failure(
+          fmt::format("database {} was created or used in this cluster after the import started", database.name));
   }
   tell_progress("the schema of " + database.name);
   if (has(sides.made("database"), database.name)) discard_database(sides, target, database.name);
   sides.note_made("database", {database.name});
   if (database.name != "postgres") create_like(database, target, database.name);
-  database.at(Side::kTarget);  // if this session lives afterwards, no crash has taken a part of the schema back
+  database.at(Side::kTarget);  // if this session is still alive afterwards, no crash has undone part of the schema
   restore_schema(database, database.name);
   database.install(Side::kTarget);
 }
 
-// The members' own roles have privileges on functions of the catalog. Empty if that entry of a dump has no others.
+// Removes the grants to the members' own roles, which have privileges on catalog functions. Returns an empty string if
+// the dump's entry has no other grants.
 std::string without_own_roles(const Sides& sides, const std::string& entry) {
   std::istringstream lines(entry);
   std::string others;
@@ -208,13 +211,13 @@ Words entries_in_dump(const Sides& sides, const std::string& database) {
     if (mentions(first_line(entry), "; Type: ACL; Schema: pg_catalog;")) entry = without_own_roles(sides, entry);
   }
   std::erase(entries, "");
-  // Settings for the next entry stand at the end of the one before it.
+  // pg_dump puts the settings for an entry at the end of the previous entry.
   for (std::string& entry : entries) entry = postgres::trim(entry.substr(0, entry.find("\nSET default_table")));
   return entries;
 }
 
 // Dumps of two versions differ, and a restore changes the text of some expressions. So the source's schema is restored
-// once more, and that is what the imported one must equal.
+// once more into a scratch database, and the imported schema must equal the result.
 Words differing_objects(Database& database, Session& target) {
   const Sides& sides = database.sides;
   tell_progress("the schema of " + database.name);
@@ -252,7 +255,7 @@ bool has_contents(Session& session) {
               .empty();
 }
 
-// The pg_dump of this cluster's version knows both servers.
+// The pg_dump of this cluster's version can read both servers.
 std::string dump_schema(const Sides& sides, Side side, const std::string& database) {
   const Scratch scratch;
   const fs::path file = scratch.path() / "schema.sql";
@@ -261,8 +264,8 @@ std::string dump_schema(const Sides& sides, Side side, const std::string& databa
             "--no-subscriptions", "--no-tablespaces", "--exclude-schema=matriarch_import", "--lock-wait-timeout=60000",
             "--dbname=" + sides.for_program(side, database, scratch)},
            {});
-  // Recent minor versions give each column this option of their own. Their pg_dump leaves it out. An earlier one dumps
-  // it, and its server refuses it.
+  // Recent minor versions set the internal option pg_attver on each column, and their pg_dump omits it. An earlier
+  // pg_dump includes the option, which a server of that earlier version rejects.
   static const std::regex alone(R"(^ALTER .* SET \(pg_attver=\d+\);$)"), beside(R"(^(ALTER .* SET \()pg_attver=\d+, )");
   std::istringstream lines(must(system::read_file(file, 1U << 30U)));
   std::string text;
@@ -274,7 +277,7 @@ std::string dump_schema(const Sides& sides, Side side, const std::string& databa
   return text;
 }
 
-// No role has a password yet, so none gets into a database before that is closed.
+// No role has a password yet, so none can connect to a database before it is closed.
 void copy_definitions(Sides& sides) {
   Session target(sides.login(Side::kTarget, kOurName));
   const std::string roles = "SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_'";
@@ -309,9 +312,9 @@ Words compare_definitions(Sides& sides) {
   const Words found = roles_and_databases(sides, first.closed(), sides.order.databases);
   for (const std::string& statement : not_among(wanted, found))
     differences.push_back(fmt::format("Roles or databases differ. Run this on {}: {}", closed, statement));
-  // A changed property is in both lists, and is named once.
+  // A changed property appears in both lists, but is reported only once.
   for (const std::string& statement : differences.empty() ? not_among(found, wanted) : Words())
-    differences.push_back(fmt::format("Roles or databases differ. Take this back on {}: {}", closed, statement));
+    differences.push_back(fmt::format("Roles or databases differ. Undo this on {}: {}", closed, statement));
   if (!differences.empty()) return differences;  // a schema may name a role that is missing
   Session target(sides.login(Side::kTarget, kOurName));
   for (Database& database : sides.databases) {
@@ -322,8 +325,8 @@ Words compare_definitions(Sides& sides) {
   return differences;
 }
 
-// MD5 hashes stay where they are: the pg_hba of `create` asks for SCRAM. A password that an earlier cut has copied,
-// and that the open side has no more, is taken away. One that the operator has set on the closed side stays.
+// MD5 hashes are not copied, because the pg_hba of `create` requires SCRAM. A password that an earlier cutover copied
+// is removed if the writable side no longer has it. A password that the user has set on the inactive side is kept.
 Words copy_passwords(Sides& sides) {
   Database& first = sides.databases.front();
   const std::string of_copied_roles =
@@ -366,7 +369,7 @@ std::string stamp_of_definitions(Sides& sides) {
     stamps += joined(roles_and_databases(sides, first.at(side), sides.order.databases), "\n");
   if (sides.order.takes_all || sides.order.open == Side::kTarget)
     stamps += joined(databases_of_users(first.open()), "\n");
-  // Those of the closed side change when we copy them.
+  // The inactive side's passwords are left out, because they change when we copy them.
   if (sides.is_superuser(sides.order.open))
     stamps += first.open().ask_one("SELECT sum(hashtextextended(rolpassword, oid::bigint)) FROM pg_authid");
   return node_files::mark_of(stamps + stamp_of_hba(sides));

@@ -1,4 +1,4 @@
-// What the catalogs of one database tell about an import: a table of queries, each with its sentence.
+// What the catalogs of one database mean for an import: a list of queries, each with its message.
 #pragma once
 
 #include "operations/steps/import/sides.hpp"
@@ -7,13 +7,13 @@ namespace matriarch::operations::importing {
 
 enum class Topic : std::uint8_t {
   kObstacle,
-  kObstacleOfStart,  // afterwards the import has such things itself
+  kObstacleOfStart,  // checked only at the start: later the import has such objects itself
   kLoss,
-  kChange,  // of the source
+  kChange,  // to the source
   kNote,
 };
 
-// Adds a line for each query of that topic that finds something, with all the names.
+// Adds a line for each query of the topic that returns rows, listing all the names found.
 void add_findings(Database& database, Side side, Topic topic, Words& lines);
 
 }  // namespace matriarch::operations::importing

@@ -15,22 +15,24 @@ namespace matriarch::operations::importing {
 namespace {
 
 constexpr const char* kCopier = "Matriarch import copy";
-// What a table costs beside its rows, as bytes that could be copied in that time.
+// The fixed cost of a table, expressed as the bytes that could be copied in the same time.
 constexpr std::uint64_t kWorkOfTable = 100U << 10U, kWorkOfJob = 16U << 20U;
 constexpr std::size_t kAnalyzedInOneJob = 10;
 
-// A round copies what the one before it had to leave. What the last one leaves, the subscription copies.
+// Each round copies the tables that the previous round had to skip. The subscription copies those that the last round
+// skips.
 constexpr int kMostRounds = 3;
 
 constexpr const char* kIntegrityViolation = "23";  // a class of SQLSTATE
 constexpr const char* kForgetCopy = "DELETE FROM matriarch_import.copied WHERE name = ";
 
-// Those of an earlier attempt may be at work still, or hold a snapshot for a host that is lost.
+// The sessions of an earlier attempt may still be running, or hold a snapshot for a host that has failed.
 constexpr std::string_view kEndCopiers = R"(
 SELECT pg_terminate_backend(pid) FROM pg_stat_activity
 WHERE application_name = '{}' AND usename = current_user AND datname = ANY ({}))";
 
-// The largest come first. The binary form of other types may hold an OID, or depend on an extension's version.
+// The largest tables come first. The binary format of types that are not listed here may contain an OID, or depend on
+// an extension's version.
 constexpr const char* kPublishedTables = R"(
 SELECT prrelid::regclass, columns, pg_table_size(prrelid), pg_indexes_size(prrelid), pg_relation_size(prrelid),
   current_setting('block_size'), relfilenode, has_plain_types, relnatts
@@ -56,27 +58,27 @@ constexpr const char* kCopiedWithSuspendedIndexes = R"(
 SELECT name FROM matriarch_import.copied
 WHERE to_regclass(name) IN (SELECT indrelid FROM pg_index WHERE NOT indisready))";
 
-// A snapshot shows no rows in a table that was truncated, altered or made anew since, and VACUUM FULL moves rows from
-// one part into another. So the file must be that of the plan, in the snapshot and now.
+// A snapshot shows no rows in a table that was truncated, altered or recreated since, and VACUUM FULL moves rows from
+// one part to another. So the table must have the planned relfilenode, both in the snapshot and now.
 constexpr std::string_view kLockInSnapshot = R"(
 BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT '{snapshot}';
 LOCK ONLY {table} IN ACCESS SHARE MODE;
 SELECT FROM pg_class WHERE oid = {literal}::regclass
   AND relfilenode = {file} AND pg_relation_filenode(oid) = {file} AND relnatts = {attributes})";
 
-// If a TRUNCATE lies between the snapshots of two tables, it is applied only to the one with the earlier. PostgreSQL
-// refuses that if the other refers to it.
+// A TRUNCATE between the snapshots of two tables is applied only to the table with the earlier snapshot. PostgreSQL
+// rejects it if the other table references that table.
 constexpr const char* kCopiedAndReferenced = R"(
 SELECT name, file FROM matriarch_import.copied
 WHERE to_regclass(name) IN (SELECT confrelid FROM pg_constraint WHERE contype = 'f'))";
 
-// Of a table whose copy in parts was not completed.
+// These are left by tables whose copy in parts was not completed.
 constexpr const char* kAllSuspendedIndexes = "SELECT indexrelid::regclass FROM pg_index WHERE NOT indisready";
 
-// Statements are converted when they arrive. So names go as UTF-8, and the rows as they are stored.
+// The server converts a statement's encoding when it arrives. So names are sent as UTF-8, and rows as they are stored.
 constexpr std::string_view kRead = "SET LOCAL client_encoding = SQL_ASCII; {}; COMMIT";
 constexpr std::string_view kWrite = "BEGIN; {}SET LOCAL client_encoding = SQL_ASCII; {}; {}COMMIT";
-// What completes a table must not outlast its parts in a crash.
+// The commit that completes a table must not survive a crash that loses its parts.
 constexpr const char* kLasting = "SET LOCAL synchronous_commit = on; ";
 
 // ANALYZE of a partitioned table includes its partitions.
@@ -85,7 +87,7 @@ SELECT oid::regclass FROM pg_class
 WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND NOT relispartition AND oid >= 16384
   AND relnamespace <> 'matriarch_import'::regnamespace)";
 
-// Nothing of the copy counts before the commit that subscribes, and that waits for the standbys.
+// The copy counts only once the commit that subscribes has succeeded, and that commit waits for the standbys.
 Login login_of_copier(const Database& database, Side side) {
   Login login = database.sides.login(side, database.name);
   login["application_name"] = kCopier;
@@ -103,21 +105,22 @@ void end_copiers(const Sides& sides) {
     ask(sides.login(side, sides.order.databases.front()), statement);
 }
 
-// The slot has all changes from its position on. If it was made anew, that may be later than a table's copy.
+// The slot has all changes from its position onward. If the slot was recreated, that position may be later than a
+// table's copy.
 bool forget_copies_before_slot(Database& database) {
   const std::string position = database.open().ask_one(
       "SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = " + sql_literal(database.slot));
-  if (position.empty()) throw Failure(fmt::format("the source is still making the slot {}", database.slot));
+  if (position.empty()) throw Failure(fmt::format("the source is still creating replication slot {}", database.slot));
   return !database.closed()
               .ask(fmt::format("{}DELETE FROM matriarch_import.copied WHERE as_of < '{}' RETURNING name",
                                database.claim(), position))
               .empty();
 }
 
-// Of the source. It lasts as long as this object.
+// A snapshot of the source, which lasts as long as this object.
 class Snapshot {
  public:
-  // The slot that gives it goes with its connection, so that one more slot is enough for all databases.
+  // The slot that exports the snapshot is temporary, so one additional slot is enough for all databases.
   explicit Snapshot(Database& database) : holder_(login_of_copier(database, Side::kSource)) {
     Login login = login_of_copier(database, Side::kSource);
     login["replication"] = "database";
@@ -136,7 +139,7 @@ class Snapshot {
   }
 
   const std::string& name() const { return name_; }
-  // It has the transactions whose commit begins before this.
+  // The snapshot includes the transactions whose commit record begins before this position.
   const std::string& position() const { return position_; }
   bool has_file(const std::string& table, const std::string& file) {
     return !holder_
@@ -167,9 +170,9 @@ class Copier {
 struct TableInWork : TableToCopy {
   std::string file = {}, attributes = {};  // its relfilenode and relnatts at the source
   CopyPlan plan = {};
-  bool has_rows = false;  // and lacks only indexes
+  bool has_rows = false;  // only its indexes remain to be built
   std::atomic<std::size_t> jobs_left = 0;
-  std::atomic<bool> has_changed = false;  // at the source, so it is left to the next round
+  std::atomic<bool> has_changed = false;  // on the source, so it is left to the next round
 
   bool is_counted() const { return name != "matriarch_import.mark"; }
 };
@@ -193,7 +196,7 @@ void survey(DatabaseInWork& work) {
   Database& database = work.database;
   Session& here = database.closed();
   here.ask(database.claim() + kNoteOfCopies);
-  if (!has_slot(database, Side::kSource)) {  // as after a failover, with which positions may come twice
+  if (!has_slot(database, Side::kSource)) {  // as after a failover, when WAL positions may be reused
     here.ask(database.claim() + "DELETE FROM matriarch_import.copied");
     make_slot(database, Side::kSource);
   }
@@ -209,7 +212,8 @@ void survey(DatabaseInWork& work) {
     const std::string& name = row[0];
     if (left_to_subscription.contains(name) || (copied.contains(name) && !without_indexes.contains(name))) continue;
     if (!facts_here.contains(name))
-      throw Failure(fmt::format("{}: this cluster has no table {}. Make it here too", database.name, name));
+      throw Failure(
+          fmt::format("{}: table {} does not exist in this cluster. Create it here too", database.name, name));
     TableInWork& table = work.tables.emplace_back(TableToCopy{.name = name,
                                                               .columns = row[1],
                                                               .bytes = std::stoull(row[2]),
@@ -228,33 +232,35 @@ void survey(DatabaseInWork& work) {
   work.tables_left = work.tables.size();
 }
 
-// Rows that violate it can only be mended at the source, so the next try copies them again.
+// Rows that violate the index can be fixed only on the source, so the next attempt copies the table again.
 void build_index(Session& here, const std::string& table, const std::string& index) {
   try {
     here.ask("REINDEX INDEX " + index, kLongestStep);
   } catch (const QueryFailed& failure) {
     if (!failure.sqlstate.starts_with(kIntegrityViolation)) throw;
     here.ask(kForgetCopy + sql_literal(table));
-    throw QueryFailed(fmt::format("{}. The source has rows that this index should have kept out. Mend them there, "
-                                  "until REINDEX succeeds",
-                                  failure.what()),
-                      failure.sqlstate);
+    throw QueryFailed(
+        fmt::format(
+            "{}. The source has rows that violate this index. Fix them on the source, until REINDEX succeeds there",
+            failure.what()),
+        failure.sqlstate);
   }
 }
 
-// A database's job brings those of its tables, a table's those of its parts, and the last part those of the indexes.
+// A database's job queues the jobs for its tables, a table's job queues those for its parts, and the last part queues
+// those for the indexes.
 class FirstCopy {
  public:
   FirstCopy(Sides& sides, bool is_last_round) : sides_(sides), is_last_round_(is_last_round), copiers_(sides.jobs()) {}
 
-  // Returns whether all databases follow now.
+  // Returns whether all databases now have their subscription.
   bool run() {
     for (Database& database : sides_.databases) {
       if (!is_followed(database)) databases_.emplace_back(database);
     }
     if (databases_.empty()) return true;
     Database& first = databases_.front().database;
-    first.closed().ask(first.claim());  // a member that was replaced must not end its successor's sessions
+    first.closed().ask(first.claim());  // a member that was replaced must not terminate its successor's sessions
     end_copiers(sides_);
     for_each_in_parallel(databases_, copiers_.size(), survey);
     std::vector<WorkPool::Job> jobs;
@@ -276,11 +282,10 @@ class FirstCopy {
   void tell() const {
     const std::uint64_t percent =
         100 * (bytes_done_ + kWorkOfTable * tables_done_) / (bytes_ + kWorkOfTable * tables_ + 1);
-    tell_progress(fmt::format("{} % of {} in rows and indexes; {} of {} tables are left{}", percent,
-                              checks::bytes_text(bytes_), tables_ - tables_done_, tables_,
-                              looks_at_snapshot_++ > 2 && awaits_snapshot_
-                                  ? "; waiting for the transactions that are open on the source"
-                                  : ""));
+    tell_progress(fmt::format(
+        "{} % of {} in rows and indexes; {} of {} tables remaining{}", percent, checks::bytes_text(bytes_),
+        tables_ - tables_done_, tables_,
+        looks_at_snapshot_++ > 2 && awaits_snapshot_ ? "; waiting for open transactions on the source to finish" : ""));
   }
 
   Shared take_snapshot(DatabaseInWork& work) {
@@ -290,7 +295,7 @@ class FirstCopy {
     awaits_snapshot_ = true;
     auto snapshot = std::make_shared<Snapshot>(database);
     awaits_snapshot_ = false;
-    // This waits for the source's synchronous standbys, so that no failover there takes back what we copy.
+    // This commit waits for the source's synchronous standbys, so that no failover of the source undoes what we copy.
     database.open().ask(database.claim());
     for (const Words& table : database.closed().ask(kCopiedAndReferenced)) {
       if (snapshot->has_file(table[0], table[1])) continue;
@@ -304,7 +309,7 @@ class FirstCopy {
     if (work.tables.empty()) return end_database(work);
     const bool reads = !std::ranges::all_of(work.tables, &TableInWork::has_rows);
     const Shared snapshot = reads ? take_snapshot(work) : nullptr;
-    // A thread that takes a job of another database logs in twice, so small tables go together.
+    // A thread needs two new connections for a job in another database, so small tables are grouped into one job.
     std::vector<WorkPool::Job> jobs;
     for (auto next = work.tables.begin(); next != work.tables.end();) {
       const auto first = next;
@@ -326,7 +331,7 @@ class FirstCopy {
       try {
         job(copiers_[worker]);
       } catch (const QueryFailed& failure) {
-        throw Failure(fmt::format("{}: the copy of {} has failed: {}", work.database.name, table.name, failure.what()));
+        throw Failure(fmt::format("{}: could not copy {}: {}", work.database.name, table.name, failure.what()));
       }
     };
   }
@@ -340,7 +345,7 @@ class FirstCopy {
            copier);
       return begin_indexes(work, table, copier);
     }
-    // The lock waits for a part of an earlier attempt.
+    // The lock waits for any part that an earlier attempt is still copying.
     copier.at(Side::kTarget, work.database)
         .ask(fmt::format("{}LOCK ONLY {}; {}", kLasting, table.name, plan.preparation), kLongestStep);
     table.jobs_left = plan.readings.size();
@@ -357,7 +362,7 @@ class FirstCopy {
     pool_.put_first(std::move(jobs));
   }
 
-  // Rows take more or less room on their way than in the table.
+  // The size of the rows in transit differs from their size in the table.
   void pipe(const DatabaseInWork& work, TableInWork& table, const Snapshot& snapshot, const std::string& reading,
             const std::string& writing, Copier& copier) {
     std::uint64_t left = table.bytes / table.plan.readings.size();
@@ -406,7 +411,8 @@ class FirstCopy {
     if (--work.tables_left == 0) pool_.put_first({[this, &work](std::size_t) { end_database(work); }});
   }
 
-  // The session here is older than the copy. So while it lives, no crash has taken a commit of the copy back.
+  // The session in this cluster is older than the copy. As long as it is alive, no crash has undone a commit of the
+  // copy.
   void end_database(const DatabaseInWork& work) const {
     if (!work.left_over().empty() && !is_last_round_) return;
     Database& database = work.database;
@@ -414,8 +420,8 @@ class FirstCopy {
       database.closed().ask("REINDEX INDEX " + index, kLongestStep);
     for (const std::string& table : work.left_over()) database.closed().ask("DELETE FROM ONLY " + table, kLongestStep);
     if (forget_copies_before_slot(database))
-      throw Failure(
-          fmt::format("the source has made the slot {} anew, so {} is copied again", database.slot, database.name));
+      throw Failure(fmt::format("the source has recreated replication slot {}, so database {} will be copied again",
+                                database.slot, database.name));
     subscribe(database);
   }
 
@@ -454,7 +460,7 @@ void analyze_tables(Sides& sides) {
     }
   };
   sides.in_parallel(analyze_in);
-  // The standbys will restart for the slots of the way back, and would replay much of the copy again.
+  // The standbys will restart for the rollback's slots, and without a checkpoint would replay much of the copy again.
   pool.put_first({[&](std::size_t) { ask(sides.login(Side::kTarget), "CHECKPOINT", kLongestStep); }});
   pool.run(copiers.size(),
            [&] { tell_progress(fmt::format("{} % of {} tables", 100 * done / (all + 1), all.load())); });

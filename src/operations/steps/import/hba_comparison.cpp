@@ -13,9 +13,9 @@ using model::HbaWord;
 
 constexpr std::size_t kMostCases = 200'000;
 
-// A statement about a login, such as "its user is bob".
+// A statement about a connection attempt, such as "its user is bob".
 struct Trait {
-  // A login has one transport, database and user. kUnresolved is independent of all other traits.
+  // A connection has exactly one transport, database and user. kUnresolved is independent of all other traits.
   enum class Kind : std::uint8_t { kTransport, kDatabase, kUser, kNetwork, kUnresolved };
   Kind kind;
   std::string value;
@@ -23,14 +23,14 @@ struct Trait {
 };
 using Kind = Trait::Kind;
 
-// A rule matches a login that has one trait of each list.
+// A rule matches a connection that has at least one trait from each list.
 using Pattern = std::vector<std::vector<Trait>>;
 
-// The logins that have some traits, and lack others.
+// The set of connections that have some traits, and lack others.
 struct Logins {
   std::set<Trait> have, lack;
 
-  // Nothing: some have it, and some do not.
+  // Returns nullopt if only some of these connections have the trait.
   std::optional<bool> has(const Trait& trait) const {
     if (have.contains(trait) || lack.contains(trait)) return have.contains(trait);
     if (trait.kind == Kind::kUnresolved) return std::nullopt;
@@ -99,7 +99,7 @@ Pattern pattern_of(const HbaRule& rule) {
 
 struct Match {
   const HbaRule* rule = nullptr;      // the first that matches
-  const Trait* depends_on = nullptr;  // instead: it differs between the logins that have this and those that do not
+  const Trait* depends_on = nullptr;  // set instead of `rule` if the first match depends on this trait
 };
 
 class RuleList {
@@ -129,7 +129,7 @@ class RuleList {
   std::vector<Pattern> patterns_;
 };
 
-// Whoever passes `next` would pass `present` too.
+// Whether every client that passes `next` would also pass `present`.
 bool demands_no_less(const HbaRule& present, const HbaRule& next) {
   const Words passwords{"scram-sha-256", "md5", "password"};
   const bool has_method = present.method == "trust" || present.method == next.method ||
@@ -140,7 +140,7 @@ bool demands_no_less(const HbaRule& present, const HbaRule& next) {
           std::ranges::all_of(without(next.options, present.options), is_about_certificate));
 }
 
-// They are split by the traits that every login has or lacks.
+// All connections, split by the traits that every connection either has or lacks.
 std::vector<Logins> all_logins() {
   std::vector<Logins> all;
   for (const char* transport : {"local", "plain", "ssl", "gssenc"}) {
@@ -164,7 +164,7 @@ std::string text_of(const model::HbaField& field) {
 
 }  // namespace
 
-// The logins are split until one rule of each list decides for all of a part.
+// The connections are split into subsets until, in each list, a single rule decides for a whole subset.
 std::vector<Widening> widenings(const HbaRules& present, const HbaRules& next, const HbaRules& ignored) {
   if (std::ranges::equal(present, next, {}, line_of, line_of)) return {};
   const RuleList of_present(present), of_next(next), of_ignored(ignored);
@@ -196,7 +196,7 @@ std::vector<Widening> widenings(const HbaRules& present, const HbaRules& next, c
 std::string line_of(const HbaRule& rule) {
   Words words{rule.type, text_of(rule.databases), text_of(rule.users)};
   if (rule.type != "local") words.push_back(rule.network ? model::network_text(*rule.network) : text_of({rule.host}));
-  // A mask that is no prefix.
+  // A netmask that is not a prefix.
   if (rule.type != "local" && !rule.network && model::parse_network(rule.host.text))
     words.push_back(text_of(rule.fields.at(4)));
   words.push_back(rule.method);

@@ -1,4 +1,4 @@
-// The steps of an import, in the order of its table.
+// The steps of an import, in the order of its state machine.
 #include "operations/steps/import/client_access.hpp"
 #include "operations/steps/import/closing.hpp"
 #include "operations/steps/import/comparison.hpp"
@@ -21,7 +21,7 @@ namespace {
 
 constexpr model::Milliseconds kLongestMove = 30s, kLongestLastWait = 1min;
 
-// Makes a step of a function that takes the sides, or each database in turn.
+// Turns a function that takes the sides, or each database in turn, into a step.
 template <auto kWork>
 auto with_sides(const Node& node, const ImportOrder& order) {
   Sides sides(node, order);
@@ -33,14 +33,14 @@ void in_each_database(const Node& node, const ImportOrder& order) {
   for (Database& database : sides.databases) kWork(database);
 }
 
-// The text of a value of money depends on a setting, so no row is copied before.
+// The text format of `money` depends on a setting, so the settings must be in force before any row is copied.
 void prepare_target(Sides& sides) {
   await_settings(sides);
   copy_definitions(sides);
 }
 
-// The source's agent would make a slot at once, and that must not be older than the publication. Until the subscription
-// begins, a slot that a failover has lost can be made anew.
+// The source's agent would create a slot immediately, and the slot must not be older than the publication. Until the
+// subscription starts, a slot that was lost in a failover can be recreated.
 Remarks publish_source(Sides& sides) {
   sides.in_parallel([](Database& database) {
     publish(database);
@@ -67,7 +67,8 @@ Remarks make_slots_for_way_back(Sides& sides) {
   return await_copies_of_slots(sides, Side::kTarget);
 }
 
-// The routers are told again: a late step, or a cut that was called off, may have left them at the closed side.
+// The routers are told again, because a late step or an aborted cutover may have left them pointing at the inactive
+// side.
 Replication watch_sides(Sides& sides) {
   sides.lend_password();
   const std::string trouble = failure_of([&] { tell_source_cluster(sides); });
@@ -81,7 +82,7 @@ void list_poolers(Sides& sides) {
   list_poolers_of_source(sides, kAreListed);
 }
 
-// The slot of this side is made after this step, so nothing of the first copy is in it.
+// This cluster's slot is created after this step, so it contains nothing of the initial copy.
 void analyze(Sides& sides) {
   analyze_tables(sides);
   sides.in_parallel([](Database& database) {
@@ -90,7 +91,7 @@ void analyze(Sides& sides) {
   });
 }
 
-// What can be refused quickly comes before the rows.
+// The quick checks, which run before the rows are compared.
 Words differences_without_rows(Sides& sides) {
   Words found;
   if (const std::string why = why_source_may_lose_commits(sides); !why.empty()) return {why};
@@ -104,11 +105,14 @@ Words differences_without_rows(Sides& sides) {
   if (found.empty()) found = compare_definitions(sides);
   if (!found.empty()) return found;
   if (const std::string why = why_settings_differ(sides); !why.empty()) return {why};
-  // All members have just been asked. This is for a change since, which the stamp would not show.
+  // All members have just been checked. This catches a change since then, which the stamp would not show.
   if (sides.order.compares_hba()) found = compare_hba(sides).lines;
   if (!found.empty()) return found;
   if (const Words roles = copy_passwords(sides); !roles.empty())
-    return {fmt::format("{} could not log in here. Set a password for each, as by psql's \\password", some_of(roles))};
+    return {
+        fmt::format("These roles have no password in this cluster, and could not log in: {}. Set one for each, for "
+                    "example with \\password in psql",
+                    some_of(roles))};
   return {};
 }
 
@@ -122,7 +126,7 @@ Comparison compare_sides(Sides& sides) {
   const std::string before = stamp_of_definitions(sides);
   if (Words differences = differences_without_rows(sides); !differences.empty())
     return {std::move(differences), {}, {}};
-  if (stamp_of_definitions(sides) != before) throw Failure("definitions have changed while they were compared");
+  if (stamp_of_definitions(sides) != before) throw Failure("definitions changed during the comparison");
   if (const std::string why = note_tables_to_copy_anew(sides); !why.empty()) return {{why}, {}, {}};
   subscribe_to_new_tables(sides);
   const std::string stamp = stamp_of_definitions(sides);
@@ -135,13 +139,12 @@ Comparison compare_sides(Sides& sides) {
   }
   if (!compared.differences.empty()) return {std::move(compared.differences), {}, {}};
   for (Database& database : sides.databases) refresh_materialized_views(database);
-  return {
-      {},
-      stamp,
-      fmt::format("Roles and schemas are equal, and so are all {} rows of {} tables.", compared.rows, compared.tables)};
+  return {{},
+          stamp,
+          fmt::format("Roles and schemas match, and so do all {} rows of {} tables.", compared.rows, compared.tables)};
 }
 
-// The last look before clients are held. A mark must arrive as quickly as it will have to then.
+// The last check before clients are paused. A mark must arrive as quickly as it will have to during the cutover.
 ProofState catch_up(Sides& sides) {
   if (stamp_of_definitions(sides) != sides.order.proof) return {.is_void = true};  // as after a failover
   for (Database& database : sides.databases) {
@@ -178,7 +181,7 @@ void turn_replication(Sides& sides) {
   for (Database& database : sides.databases) turn_round(database);
 }
 
-// An import that has ended early lacks some of its databases here.
+// If an import has ended early, some of its databases do not exist in this cluster.
 bool is_reached(Database& database, Side side) {
   const Sides& sides = database.sides;
   if (side == Side::kSource) return !sides.order.without_source;
@@ -189,28 +192,30 @@ void follow_once_more(Database& database) {
   if (!is_followed(database)) return;
   if (const std::string why = database.why_not_following(); !why.empty()) throw Failure(why);
   database.await_mark(database.send_mark(), kLongestLastWait);
-  // No later look makes up for this one.
+  // This is the last chance to copy the sequences.
   for (auto wait = waiting(5s, 200ms); !follow_sequences(database);) {
     if (!wait.again())
-      throw Failure(database.name +
-                    ": a sequence is locked, or differs between the sides, so the sequences were not copied");
+      throw Failure(
+          database.name +
+          ": could not copy the sequences, because a sequence is locked or its definition differs between the sides");
   }
 }
 
-// What a cut would have done. What fails must not keep the copy closed, so it is told, as comments of SQL.
+// Does what a cutover would have done. A failure must not keep the copy closed, so it is reported as an SQL comment.
 void prepare_opening(Database& database, Words& lines) {
   const auto attempt = [&](const std::function<void()>& work) {
     if (const std::string why = failure_of(work); !why.empty())
-      lines.push_back(fmt::format("-- {}: mend this first: {}", database.name, first_line(why)));
+      lines.push_back(fmt::format("-- {}: fix this first: {}", database.name, first_line(why)));
   };
   attempt([&] {
-    tell_progress(database.name + ": setting the sequences");
+    tell_progress(database.name + ": advancing the sequences");
     Words unknown;
     for (const Words& row : database.closed().ask("SELECT matriarch_import.advance_sequences()", kLongestStep))
       unknown.push_back(row[0]);
     if (!unknown.empty())
-      lines.push_back(fmt::format("-- {}: no column tells how far these sequences have come. Raise them first: {}",
-                                  database.name, joined(unknown, ", ")));
+      lines.push_back(
+          fmt::format("-- {}: no column uses these sequences, so their last values are unknown. Advance them first: {}",
+                      database.name, joined(unknown, ", ")));
   });
   attempt([&] { fill_materialized_views(database); });
 }
@@ -222,9 +227,10 @@ bool is_copy_all_that_is_left(const Sides& sides) {
 // Empty if nothing is known to be missing. analyze() is the first to set quiet_from.
 std::string why_copy_is_partial(Database& database) {
   if (database.closed().ask_one("SELECT quiet_from IS NULL FROM matriarch_import.state") == "t")
-    return "the first copy has not ended, so rows and indexes are missing";
+    return "the initial copy did not finish, so rows and indexes are missing";
   const Words tables = unfinished_tables(database);
-  return tables.empty() ? "" : "these tables were being copied, so their rows are missing: " + joined(tables, ", ");
+  return tables.empty() ? ""
+                        : "these tables were still being copied, so their rows are missing: " + joined(tables, ", ");
 }
 
 void end_subscriptions(Database& database) {

@@ -5,12 +5,13 @@ namespace {
 
 constexpr const char* kNotPopulated = "55000";
 
-// In the place of our usual options, for a view's rows may depend on the database's time zone, search_path and more.
+// These replace our usual options, because a view's rows may depend on the database's time zone, search_path and other
+// settings.
 constexpr const char* kOptionsOfRefresh =
     "-c client_encoding=UTF8 -c standard_conforming_strings=on -c role=none -c default_transaction_read_only=off "
     "-c statement_timeout=0 -c lock_timeout=0 -c synchronous_commit=on";
 
-// A name with a dot may be the site's own. Those for one database come last, and so count.
+// A name with a dot may be a custom setting of the user's. Settings for one database come last, and so take precedence.
 constexpr std::string_view kSettingsOfOwner = R"(
 SELECT format('SELECT pg_catalog.set_config(%L, %L, true); ', key, substr(entry, strpos(entry, '=') + 1))
 FROM pg_db_role_setting, unnest(setconfig) entry, split_part(entry, '=', 1) key LEFT JOIN pg_settings ON lower(name) = lower(key)
@@ -19,7 +20,8 @@ WHERE setrole = (SELECT relowner FROM pg_class WHERE oid = {}::regclass)
   AND (context = 'user' AND name !~ 'timeout|transaction|encoding|conforming|synchronous|libraries'
     OR name IS NULL AND key LIKE '%.%') ORDER BY setdatabase)";
 
-// All are emptied first. One that reads another, perhaps through a function, fails until that has had its turn.
+// All views are emptied first. A view that reads another, perhaps through a function, then fails until the other has
+// been refreshed.
 void compute_views(Database& database, Words views) {
   if (views.empty()) return;
   Session& closed = database.closed();
@@ -33,13 +35,13 @@ void compute_views(Database& database, Words views) {
   while (!views.empty()) {
     std::string failure;
     const auto is_refreshed = [&](const std::string& view) {
-      tell_progress(fmt::format("{}: computing {}", database.name, view));
+      tell_progress(fmt::format("{}: refreshing {}", database.name, view));
       const Words settings = closed.ask_column(fmt::format(kSettingsOfOwner, sql_literal(view)));
       try {
         session.ask(fmt::format("{}REFRESH MATERIALIZED VIEW {}", fmt::join(settings, ""), view), kLongestStep);
         return true;
       } catch (const QueryFailed& refusal) {
-        failure = fmt::format("{}: {} cannot be computed: {}", database.name, view, refusal.what());
+        failure = fmt::format("{}: could not refresh {}: {}", database.name, view, refusal.what());
         if (refusal.sqlstate != kNotPopulated) throw Failure(failure);
         return false;
       }

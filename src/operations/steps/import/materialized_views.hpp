@@ -1,13 +1,13 @@
-// Materialized views are not replicated, but computed on the closed side before each cut.
+// Materialized views are not replicated. They are refreshed on the inactive side before each cutover.
 #pragma once
 
 #include "operations/steps/import/sides.hpp"
 
 namespace matriarch::operations::importing {
 
-// Those that have rows on the open side, each as its owner's own session would.
+// Refreshes the views that are populated on the writable side, each with the settings of its owner's sessions.
 void refresh_materialized_views(Database& database);
-// Those of the closed side that have no rows yet, when the open one cannot be asked.
+// Refreshes the unpopulated views of the inactive side. This is used when the writable side is unreachable.
 void fill_materialized_views(Database& database);
 
 }  // namespace matriarch::operations::importing

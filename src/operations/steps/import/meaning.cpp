@@ -22,10 +22,10 @@ constexpr std::string_view kSettingsWithMeaning[] = {
 // Values of pg_settings.source.
 constexpr std::string_view kSourcesOfOneLogin[] = {"user", "database user", "client"};
 
-// No operator and no literal, since this session has the site's settings.
+// The query has no operator and no literal, because the session runs with the user's settings.
 constexpr const char* kAllSettings = "SELECT name, setting, source FROM pg_catalog.pg_settings";
 
-// A database's own setting hides the server's, so each is asked.
+// A database's own setting hides the server's value, so every database is queried.
 ServerSettings settings_of_server(const Sides& sides, Side side, const Words& databases) {
   ServerSettings settings;
   for (const std::string& database : databases) {
@@ -81,13 +81,15 @@ std::string options_that_set(const Texts& settings) {
 void plan_settings(const Sides& sides, ImportFindings& found) {
   const ServerSettings source = settings_of_server(sides, Side::kSource, sides.order.databases);
   if (!source.hidden.empty())
-    found.obstacles.push_back(fmt::format(
-        "the role of --from has its own {}, so the server's cannot be read. RESET that", some_of(source.hidden)));
+    found.obstacles.push_back(
+        fmt::format("the --from role overrides {}, which hides the server's value. RESET each on that role",
+                    some_of(source.hidden)));
   Texts& settings = found.plan.settings = settings_that_differ(source.values, settings_of_empty_cluster(sides));
   if (settings.erase("array_nulls") > 0)
-    found.obstacles.emplace_back("both servers need array_nulls = on, or replication turns NULL in arrays into text");
+    found.obstacles.emplace_back(
+        "both servers need array_nulls = on, or replication turns NULL array elements into text");
   if (!settings.empty())
-    found.notes.push_back("This cluster takes the source's settings: " + settings_as_text(settings));
+    found.notes.push_back("This cluster will use these settings of the source: " + settings_as_text(settings));
 }
 
 void await_settings(const Sides& sides) {
@@ -96,7 +98,8 @@ void await_settings(const Sides& sides) {
        !(lacking = settings_that_differ(sides.order.settings, settings_of_empty_cluster(sides))).empty();) {
     if (!wait.again())
       throw Failure(
-          fmt::format("this cluster has not taken {}. Take other values out of the members' files and of ALTER SYSTEM",
+          fmt::format("these settings have not taken effect in this cluster: {}. Remove conflicting values from the "
+                      "members' configuration files and from ALTER SYSTEM",
                       settings_as_text(lacking)));
   }
 }
@@ -106,9 +109,9 @@ std::string why_settings_differ(const Sides& sides) {
   const Texts lacking = settings_that_differ(settings_of_server(sides, open, sides.order.databases).values,
                                              settings_of_server(sides, other(open), sides.order.databases).values);
   if (lacking.empty()) return {};
-  return "The same statement would give another result. " +
+  return "Settings that affect query results differ between the source and this cluster. " +
          (open == Side::kSource ? "Run: {matriarch} edit-config --force " + options_that_set(lacking)
-                                : "Give the source's server these settings: " + settings_as_text(lacking));
+                                : "Apply these settings on the source: " + settings_as_text(lacking));
 }
 
 }  // namespace matriarch::operations::importing

@@ -1,5 +1,5 @@
-// The server's settings that decide what a statement stores or returns. Those of databases and roles are definitions,
-// and come along with these.
+// The server settings that affect what a statement stores or returns. Settings of databases and roles count as
+// definitions, and are copied with those.
 #pragma once
 
 #include "operations/steps/import/sides.hpp"
@@ -8,20 +8,21 @@ namespace matriarch::operations::importing {
 
 struct ServerSettings {
   Texts values;  // by the name in pg_settings
-  Words hidden;  // by a setting of the role that has asked
+  Words hidden;  // overridden by a setting of the role that read them
 };
 // Adds what one session has read: the name, setting and source of each row of pg_settings.
 void take_settings(const std::vector<Words>& rows, ServerSettings& settings);
-// Those of `wanted` that have another value in `found`. One that either lacks is not in force there.
+// The settings of `wanted` that have a different value in `found`. A setting that is missing from either is not in
+// force on that side, and is ignored.
 Texts settings_that_differ(const Texts& wanted, const Texts& found);
 // For `edit-config`, which reads a value as YAML.
 std::string options_that_set(const Texts& settings);
 
-// Notes in the plan what this cluster is to take over, and in the findings what cannot be.
+// Records in the plan the settings that this cluster will copy, and in the findings those that it cannot.
 void plan_settings(const Sides& sides, ImportFindings& found);
-// Until this cluster has the settings of the plan.
+// Waits until the settings of the plan are in force in this cluster.
 void await_settings(const Sides& sides);
-// What differs between the sides, with its remedy; empty: nothing.
+// Describes the settings that differ between the sides, with the remedy. Empty if none differs.
 std::string why_settings_differ(const Sides& sides);
 
 }  // namespace matriarch::operations::importing

@@ -24,7 +24,7 @@ constexpr const char* kInsufficientPrivilege = "42501";
 constexpr std::string_view kWithFullIdentity = R"(
 SELECT name FROM imported WHERE relreplident = 'f' OR NOT has_identity AND spare_key IS NULL ORDER BY 1)";
 
-// Expressions that are computed for each new row, and call a function of the site that has no search_path of its own.
+// Expressions that are evaluated for each new row, and call a user-defined function without its own search_path.
 constexpr std::string_view kComputedByFunctions = R"(
 SELECT name, expression, string_agg(DISTINCT p.oid::regprocedure::text, ', '), relowner::regrole FROM (
   SELECT conrelid, 'pg_constraint'::regclass, oid, pg_get_expr(conbin, conrelid) FROM pg_constraint WHERE contype = 'c'
@@ -41,11 +41,12 @@ constexpr std::string_view kTablesOfProvider = R"(
 SELECT c.oid::regclass, condition FROM pg_extension, unnest(extconfig, extcondition) AS config (listed, condition)
 JOIN pg_class c ON c.oid = listed WHERE relkind = 'r' AND NOT pg_has_role(relowner, 'usage'))";
 
-// Where we are no superuser ourselves, these arrive as names only.
+// If the import's role is not a superuser, these roles are created as names only.
 constexpr std::string_view kRolesAboveUs = R"(
 SELECT rolname FROM pg_roles WHERE NOT current_setting('is_superuser')::bool AND (rolsuper OR rolname ~ '{}') ORDER BY 1)";
 
-// What runs with its owner's rights, where that owner is no superuser, but has the name of this cluster's.
+// Objects that run with their owner's privileges, where the owner is not a superuser but has the same name as this
+// cluster's superuser.
 constexpr std::string_view kWouldGainRights = R"(
 WITH owner AS (SELECT oid, rolbypassrls FROM pg_roles WHERE rolname = {} AND NOT rolsuper)
 SELECT ev_class::regclass::text  -- a view or a rule on a table with row security
@@ -69,7 +70,7 @@ SELECT format('ALTER ROLE %I SET %s = 0', current_user, name) FROM pg_settings
 WHERE name IN ('statement_timeout', 'transaction_timeout') AND setting <> '0'
   OR name = 'idle_in_transaction_session_timeout' AND CASE WHEN vartype = 'integer' THEN setting::bigint END BETWEEN 1 AND 3600000)";
 
-// Without them no session of that role or database begins.
+// Without these libraries, no session of that role or database can start.
 constexpr std::string_view kLibrariesOfSessions = R"(
 SELECT DISTINCT CASE WHEN entry ~ '^local' AND word[1] !~ '/' THEN '$libdir/plugins/' ELSE '' END || word[1]
 FROM pg_db_role_setting, unnest(setconfig) entry, regexp_matches(substr(entry, strpos(entry, '=') + 1), '[^", ]+', 'g') word
@@ -79,7 +80,7 @@ WHERE entry ~ '^(local|session)_preload_libraries=' AND setrole::regrole::text <
 constexpr std::string_view kMaySubscribe = R"(
 SELECT current_setting('is_superuser')::bool OR coalesce(pg_has_role(to_regrole('pg_create_subscription'), 'usage'), false))";
 
-// Why the server refuses that query; empty if it does not.
+// The server's error for the query, or empty if the query succeeds.
 std::string refusal_of(Session& session, const std::string& query) {
   try {
     session.ask("SET TRANSACTION READ ONLY; " + query);
@@ -90,8 +91,8 @@ std::string refusal_of(Session& session, const std::string& query) {
   }
 }
 
-// The same for a query that calls functions of `owner`. A superuser lends them only that role's privileges, so that a
-// missing privilege says nothing about the copy.
+// The same for a query that calls functions of `owner`. A superuser runs them with only that role's privileges, so a
+// privilege error says nothing about the copy, and is ignored.
 std::string refusal_as_owner(Session& session, const std::string& owner, const std::string& query) {
   if (session.ask_one("SHOW is_superuser") != "on") return refusal_of(session, query);
   std::string refusal;
@@ -110,7 +111,7 @@ std::int64_t number_from(Session& session, const std::string& expression) {
   return std::stoll(session.ask_one("SELECT " + expression));
 }
 
-// Every server has a database postgres, so that counts only with tables.
+// Every server has a database postgres, so it counts only if it has tables.
 Words databases_in_use(const Sides& sides, Side side, Session& server) {
   Words names = databases_of_users(server);
   const std::string tables = std::string(kWithImportedTables) + "SELECT FROM imported WHERE NOT is_extensions LIMIT 1";
@@ -118,42 +119,46 @@ Words databases_in_use(const Sides& sides, Side side, Session& server) {
   return names;
 }
 
-// Reads the source by its connection string alone, and completes the plan.
+// Reads the source using only its connection string, and completes the plan.
 void make_plan(const Node& node, ImportOrder& order, ImportFindings& found) {
   Session source(Sides(node, order).remote_login(Side::kSource, {}));
-  source.ask("SET search_path = pg_catalog");  // or an operator of any role could take the place of a built-in one
+  source.ask("SET search_path = pg_catalog");  // otherwise any role's operator could override a built-in one
   order.source_version = source.connection().server_version();
   Session target(node.login());
   const int version = target.connection().server_version();
   if (order.source_version < 130000 || order.source_version / 10000 > version / 10000)
-    throw Failure(fmt::format("the source has PostgreSQL {}. It needs 13 or later, and at most the {} of this cluster",
-                              order.source_version / 10000, version / 10000));
+    throw Failure(fmt::format(
+        "the source runs PostgreSQL {}. It must run version 13 or later, and none newer than this cluster's version {}",
+        order.source_version / 10000, version / 10000));
   const std::string system = "SELECT system_identifier FROM pg_control_system()";
   if (source.ask_one(system) == target.ask_one(system))
-    throw Failure("--from leads to this cluster, or to a copy of it");
-  if (source.ask_one("SELECT pg_is_in_recovery()") == "t") throw Failure("--from leads to a standby: name the primary");
+    throw Failure("--from points to this cluster, or to a copy of it");
+  if (source.ask_one("SELECT pg_is_in_recovery()") == "t")
+    throw Failure("--from points to a standby. Specify the primary");
   order.is_superuser = source.ask_one("SHOW is_superuser") == "on";
   order.has_way_back = source.ask_one(std::string(kMaySubscribe)) == "t";
   order.has_unlimited_slots = source.ask_one("SHOW max_slot_wal_keep_size") == "-1";
 
   const Words all = databases_of_users(source);
   if (const Words unknown = without(order.databases, all); !unknown.empty())
-    throw Failure(fmt::format("the source has no database {}. It has: {}", joined(unknown, ", "), joined(all, ", ")));
+    throw Failure(fmt::format("database {} does not exist on the source. Its databases are: {}", joined(unknown, ", "),
+                              joined(all, ", ")));
   order.takes_all = order.databases.empty();
   if (order.takes_all) order.databases = databases_in_use(Sides(node, order), Side::kSource, source);
   if (order.databases.empty()) throw Failure("the source has no database with tables");
   if (const Words rest = without(all, order.databases); !rest.empty())
-    found.notes.push_back("These databases are not imported, and stay open: " + joined(rest, ", "));
+    found.notes.push_back("These databases will not be imported, and stay available on the source: " +
+                          joined(rest, ", "));
 
   if (const Words templates = source.ask_column(
           "SELECT datname FROM pg_database WHERE (datistemplate OR NOT datallowconn) AND datname !~ '^template[01]$'");
       !templates.empty())
-    found.losses.push_back("these databases, which are templates or allow no connections: " + joined(templates, ", "));
+    found.losses.push_back("databases that are templates or do not allow connections: " + joined(templates, ", "));
   if (const Words admins = source.ask_column("SELECT rolname FROM pg_roles WHERE rolcreaterole AND NOT rolsuper");
       !admins.empty() && order.source_version < 160000 && version >= 160000)
-    found.losses.push_back(
-        fmt::format("the right of {} to change other roles: from PostgreSQL 16 on, that needs ADMIN OPTION on each",
-                    joined(admins, ", ")));
+    found.losses.push_back(fmt::format(
+        "the privilege of {} to alter other roles: PostgreSQL 16 and later require ADMIN OPTION on each role",
+        joined(admins, ", ")));
 
   const Words roles = source.ask_column("SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_'");
   if (const Words unknown = without(order.left_out, roles); !unknown.empty())
@@ -168,18 +173,20 @@ void make_plan(const Node& node, ImportOrder& order, ImportFindings& found) {
   Words in_the_way = without(without(of_both, roles_of_members(node)), order.left_out);
   std::erase_if(in_the_way, [](const std::string& role) { return role.starts_with("matriarch_pgbouncer"); });
   if (!in_the_way.empty())
-    found.obstacles.push_back(fmt::format(
-        "this cluster has roles of the source already: {}. Drop them here, or keep them as they are by --leave-out",
-        joined(in_the_way, ", ")));
+    found.obstacles.push_back(
+        fmt::format("these roles of the source already exist in this cluster: {}. Drop them here, or keep them "
+                    "unchanged with --leave-out",
+                    joined(in_the_way, ", ")));
   if (!of_both.empty())
-    found.losses.push_back(fmt::format("the source's passwords, rights and members of {}: this cluster keeps its own",
-                                       joined(of_both, ", ")));
+    found.losses.push_back(
+        fmt::format("the source's passwords, privileges and memberships for {}: this cluster keeps its own",
+                    joined(of_both, ", ")));
   if (const Words names = without(order.left_out, of_both); !names.empty())
-    found.losses.push_back("the logins and rights of " + joined(names, ", "));
+    found.losses.push_back("the credentials and privileges of " + joined(names, ", "));
 }
 
-// Each database takes a slot and a sender, and a worker on the other side. A snapshot, or the copy of
-// a later table, takes one more of each.
+// Each database needs a slot and a WAL sender, and a worker on the other side. A snapshot, or the copy of a table that
+// is added later, needs one more of each.
 void check_server(const Sides& sides, Side side, Session& server, Words& obstacles) {
   const std::int64_t needed = std::ssize(sides.databases) + 2;
   const bool subscribes = side == Side::kTarget || sides.order.has_way_back;
@@ -197,36 +204,38 @@ void check_server(const Sides& sides, Side side, Session& server, Words& obstacl
   if (subscribes && server.connection().server_version() >= 180000) require_room("max_active_replication_origins", "0");
   if (mentions(server.ask_one("SHOW synchronous_standby_names"), "*"))
     obstacles.push_back(
-        fmt::format("synchronous_standby_names of {} has *, so its commits could come to wait for the import. Name the "
-                    "standbys there",
+        fmt::format("synchronous_standby_names on {} contains *, so commits could wait for the import's subscription. "
+                    "List the standbys by name",
                     title_of(side)));
   if (settings.empty()) return;
-  obstacles.push_back(
-      side == Side::kSource
-          ? fmt::format("the source needs {}, and then a restart. A hosted service may call that logical replication",
-                        fmt::join(settings, ", "))
-          : fmt::format("this cluster needs: {{matriarch}} edit-config --force -p {} && {{matriarch}} rolling-restart",
-                        fmt::join(settings, " -p ")));
+  obstacles.push_back(side == Side::kSource ? fmt::format("the source needs {}, followed by a restart. A managed "
+                                                          "service may call this enabling logical replication",
+                                                          fmt::join(settings, ", "))
+                                            : fmt::format("this cluster needs different settings. Run: {{matriarch}} "
+                                                          "edit-config --force -p {} && {{matriarch}} rolling-restart",
+                                                          fmt::join(settings, " -p ")));
 }
 
 void check_rights(Sides& sides, Words& obstacles) {
   Database& first = sides.databases.front();
   if (first.at(Side::kSource).ask_one("SELECT pg_has_role('pg_signal_backend', 'usage')") != "t")
-    obstacles.emplace_back("the role of --from cannot end sessions. GRANT pg_signal_backend to it");
+    obstacles.emplace_back("the --from role cannot terminate sessions. GRANT pg_signal_backend to it");
   std::set<std::string> limits;
   for (const Database& database : sides.databases) {
-    // Replication cannot be given options, so these apply to it.
+    // Replication connections cannot be given options, so these timeouts apply to them.
     for (const std::string& limit :
          ask_column(sides.remote_login(Side::kSource, database.name), std::string(kLimitsOfTime)))
       limits.insert(limit);
   }
   for (const std::string& limit : limits)
-    obstacles.push_back("a limit of time would end the copy of a table. At the source: " + limit);
+    obstacles.push_back("a timeout would abort the copy of a table. Run on the source: " + limit);
   Login sender = sides.remote_login(Side::kSource, first.name);
   sender["replication"] = "database";
   if (const std::string why = failure_of([&] { ask(sender, "IDENTIFY_SYSTEM"); }); !why.empty())
-    obstacles.push_back(fmt::format(
-        "the role of --from cannot replicate ({}). Give it REPLICATION, or your provider's role for that", why));
+    obstacles.push_back(
+        fmt::format("the --from role cannot open a replication connection ({}). Give it REPLICATION, or your "
+                    "provider's replication role",
+                    why));
 }
 
 void check_that_target_is_empty(Sides& sides, Session& target, Words& obstacles) {
@@ -234,17 +243,17 @@ void check_that_target_is_empty(Sides& sides, Session& target, Words& obstacles)
       "SELECT datname FROM pg_database WHERE datname NOT IN ('postgres', 'template0', 'template1', "
       "'matriarch_pgbouncer')");
   if (!others.empty())
-    obstacles.push_back(
-        fmt::format("this cluster is not empty: it has the database {}. Use a new one", joined(others, ", ")));
+    obstacles.push_back(fmt::format("this cluster is not empty: it has the database {}. Import into a new cluster",
+                                    joined(others, ", ")));
   const auto home = std::ranges::find(sides.databases, "postgres", &Database::name);
   if (home == sides.databases.end()) return;
   if (has_contents(home->at(Side::kTarget)))
-    obstacles.emplace_back("this cluster is not empty: its database postgres is in use. Use a new one");
+    obstacles.emplace_back("this cluster is not empty: its database postgres is in use. Import into a new cluster");
   const int version = target.connection().server_version();
   if (const std::string locale = locale_clause(home->at(Side::kSource), version);
       locale != locale_clause(home->at(Side::kTarget), version))
     obstacles.push_back(
-        fmt::format("the source's database postgres has {}. Create this cluster with that --encoding and --locale",
+        fmt::format("the source's database postgres has {}. Create this cluster with the same --encoding and --locale",
                     locale.substr(locale.find("ENCODING"))));
 }
 
@@ -254,7 +263,7 @@ void check_database(Database& database, ImportFindings& found) {
   if (obstacles.empty()) {
     if (const std::string why = failure_of([&] { dump_schema(database.sides, Side::kSource, database.name); });
         !why.empty())
-      obstacles.push_back(fmt::format("{}: its schema cannot be read. {}", database.name, why));
+      obstacles.push_back(fmt::format("{}: could not dump the schema. {}", database.name, why));
   }
   std::ranges::move(obstacles, std::back_inserter(found.obstacles));
   add_findings(database, Side::kSource, Topic::kLoss, found.losses);
@@ -262,14 +271,14 @@ void check_database(Database& database, ImportFindings& found) {
   add_findings(database, Side::kSource, Topic::kNote, found.notes);
   if (const Words functions = users_functions(database, Side::kSource).as_owner; !functions.empty())
     found.notes.push_back(
-        fmt::format("{}: these functions run as the owner of their table: {}", database.name, some_of(functions)));
+        fmt::format("{}: these functions will run as the owner of their table: {}", database.name, some_of(functions)));
 }
 
 void check_databases(Sides& sides, ImportFindings& found) {
   std::map<std::string, ImportFindings> by_database;
   for (const Database& database : sides.databases) by_database[database.name];
   sides.in_parallel([&](Database& database) {
-    tell_progress("looking at " + database.name);
+    tell_progress("checking database " + database.name);
     check_database(database, by_database.at(database.name));
   });
   for (const auto& [name, its] : by_database) {
@@ -283,29 +292,31 @@ void describe_changes(Sides& sides, ImportFindings& found) {
   const ImportOrder& order = sides.order;
   found.changes.insert(
       found.changes.begin(),
-      {"in each database a schema and a publication named matriarch_import, and a slot, which keeps "
-       "WAL until we have it",
-       fmt::format("the first copy reads up to {} tables at a time, and holds VACUUM back meanwhile", order.jobs),
-       "before a cut, the writers of each table are held once, usually for milliseconds",
-       "at the cut, CONNECT is revoked and the sessions are ended"});
+      {"each database gets a schema and a publication named matriarch_import, and a replication slot that retains WAL "
+       "until this cluster has received it",
+       fmt::format("the initial copy reads up to {} tables at a time, and holds back VACUUM while it runs", order.jobs),
+       "before a cutover, writes to each table are blocked once, usually for milliseconds",
+       "at the cutover, CONNECT is revoked and sessions are terminated"});
   if (order.has_way_back)
     found.changes.emplace_back(
-        "after the cut, a subscription to this cluster, which goes on writing its changes there");
+        "after the cutover, the source subscribes to this cluster, and keeps receiving its changes");
   else
     found.notes.emplace_back(
-        "There is no way back after the cut. That needs a superuser at the source, or from PostgreSQL 16 on the role "
-        "pg_create_subscription.");
+        "Rollback will not be possible after the cutover. It requires a superuser on the source or, in PostgreSQL 16 "
+        "and later, the role pg_create_subscription.");
   if (order.has_unlimited_slots)
     found.notes.emplace_back(
-        "Warning: the source has no max_slot_wal_keep_size. If this cluster is down for long, the import's slots fill "
-        "the source's disk with WAL. Set that limit there, and reload.");
-  found.losses.emplace_back("the server's settings for memory, logs and the like: this cluster has its own");
-  found.losses.emplace_back(order.is_superuser ? "passwords that are stored as MD5: set them here before the cut"
-                                               : "the passwords, which we cannot read: set them here before the cut");
-  found.notes.push_back(fmt::format(
-      "The source cannot be closed to {}. The cut is refused while they have sessions in these databases, and a later "
-      "write of theirs is RISK. If one is your provider's, name it by --leave-out now.",
-      joined(never_locked_out(sides, sides.databases.front().at(Side::kSource)), ", ")));
+        "Warning: max_slot_wal_keep_size is not set on the source. If this cluster is down for a long time, the "
+        "import's slots will fill the source's disk with WAL. Set the limit on the source, and reload it.");
+  found.losses.emplace_back("server settings for memory, logging and the like: this cluster keeps its own");
+  found.losses.emplace_back(
+      order.is_superuser ? "passwords that are stored as MD5 hashes: set them in this cluster before the cutover"
+                         : "passwords, which only a superuser can read: set them in this cluster before the cutover");
+  found.notes.push_back(
+      fmt::format("These roles cannot be locked out of the source: {}. The cutover is refused while they have sessions "
+                  "in the imported databases, and `status` reports RISK if they write afterwards. If one belongs to "
+                  "your provider, name it with --leave-out now.",
+                  joined(never_locked_out(sides, sides.databases.front().at(Side::kSource)), ", ")));
 }
 
 }  // namespace
@@ -316,15 +327,16 @@ Words obstacles_in(Database& database, Side side) {
   Session& session = database.at(side);
   const std::string& superuser = database.sides.node.settings.postgresql.superuser.username;
   if (const Words names = session.ask_column(fmt::format(kWouldGainRights, sql_literal(superuser))); !names.empty())
-    lines.push_back(fmt::format(
-        "{}: {} is a superuser here, so its views and functions would gain rights. Give these another owner: {}",
-        database.name, superuser, joined(names, ", ")));
+    lines.push_back(
+        fmt::format("{}: {} is a superuser in this cluster, so these views and functions would gain superuser "
+                    "privileges: {}. Change their owner",
+                    database.name, superuser, joined(names, ", ")));
   if (const std::string why = why_code_is_untrusted(database, side); !why.empty()) lines.push_back(why);
-  if (!lines.empty()) return lines;  // what follows reads the tables
+  if (!lines.empty()) return lines;  // the checks below read the tables
   for (const std::string& table : session.ask_column(kWithImportedTables + std::string(kWithFullIdentity))) {
     if (const std::string why = refusal_of(session, "EXPLAIN SELECT DISTINCT * FROM ONLY " + table); !why.empty())
-      lines.push_back(
-          fmt::format("{}: {} needs a primary key, for its rows cannot be compared: {}", database.name, table, why));
+      lines.push_back(fmt::format("{}: {} needs a primary key, because its rows cannot be compared for equality: {}",
+                                  database.name, table, why));
   }
   // Replication runs without a search_path, as this session does.
   for (const Words& row : session.ask(kWithImportedTables + std::string(kComputedByFunctions))) {
@@ -336,14 +348,15 @@ Words obstacles_in(Database& database, Side side) {
   }
   for (const Words& row : session.ask(std::string(kTablesOfProvider))) {
     if (!session.ask(fmt::format("SELECT FROM {} {} LIMIT 1", row[0], row[1])).empty())
-      lines.push_back(fmt::format(
-          "{}: {} has rows of yours, and belongs to a role that we are not. Take them out, and add them after the cut",
-          database.name, row[0]));
+      lines.push_back(
+          fmt::format("{}: extension table {} contains your rows, but the --from role is not a member of its owner. "
+                      "Remove the rows, and add them again after the cutover",
+                      database.name, row[0]));
   }
   return lines;
 }
 
-// One that both sides have, somebody has taken along by hand.
+// A database that exists on both sides is assumed to have been copied manually.
 std::string why_databases_stay_behind(Sides& sides) {
   const ImportOrder& order = sides.order;
   if (order.open == Side::kSource && !order.takes_all) return {};
@@ -352,8 +365,8 @@ std::string why_databases_stay_behind(Sides& sides) {
                               databases_in_use(sides, other(order.open), first.closed()));
   if (names.empty()) return {};
   return fmt::format(
-      "Only {} has these databases, and the import does not have them: {}. Drop them, or stop their writers and copy "
-      "them by pg_dump --create",
+      "These databases exist only on {}, and are not part of the import: {}. Drop them, or stop writing to them and "
+      "copy them with pg_dump --create",
       title_of(order.open), joined(names, ", "));
 }
 
@@ -364,8 +377,8 @@ ImportFindings check_import(const Node& node, const ImportOrder& asked) {
     make_plan(node, order, found);
   } catch (const QueryFailed& failure) {
     throw Failure(
-        fmt::format("the source cannot be read: {}. Check --from, the password (--password-file or PGPASSWORD), and "
-                    "the source's pg_hba",
+        fmt::format("could not read from the source: {}. Check --from, the password (--password-file or PGPASSWORD), "
+                    "and the source's pg_hba",
                     failure.what()));
   }
   Sides sides(node, order);
@@ -407,8 +420,9 @@ Remarks check_member(const Node& node, const ImportOrder& order) {
     }
     for (const std::string& library : source.ask_column(fmt::format(kLibrariesOfSessions, sql_array(order.left_out)))) {
       if (const std::string why = failure_of([&] { ask(node.login(), "LOAD " + sql_literal(library)); }); !why.empty())
-        lacks.lines.push_back(fmt::format("sessions in {} preload {} ({}). Install it, or RESET that setting",
-                                          database.name, library, why));
+        lacks.lines.push_back(fmt::format(
+            "sessions in {} preload the library {}, which cannot be loaded ({}). Install it, or RESET the setting",
+            database.name, library, why));
     }
     bytes += std::stoull(source.ask_one("SELECT pg_database_size(current_database())"));
   }
@@ -416,11 +430,14 @@ Remarks check_member(const Node& node, const ImportOrder& order) {
     if (const std::string why =
             refusal_of(own, fmt::format("SELECT set_config('{}', {}, true)", name, sql_literal(value)));
         !why.empty())
-      lacks.lines.push_back(fmt::format("the source's {} cannot be set here ({}). Install what it lacks", name, why));
+      lacks.lines.push_back(fmt::format(
+          "the source's value of {} cannot be set on this member ({}). Install what is missing", name, why));
   }
   if (const std::uint64_t room = must(system::free_space(node.data())); room < bytes)
-    lacks.lines.push_back(fmt::format("the source has {}, and only {} are free here. Make room",
-                                      checks::bytes_text(bytes), checks::bytes_text(room)));
+    lacks.lines.push_back(
+        fmt::format("not enough disk space: the source's databases take {}, but only {} is free on this member. Add or "
+                    "free up disk space",
+                    checks::bytes_text(bytes), checks::bytes_text(room)));
   return lacks;
 }
 

@@ -1,19 +1,19 @@
-// What is in the way of an import, and what it would lose. Nothing here changes anything.
+// Finds what prevents an import, and what the import would not copy. Nothing here makes a change.
 #pragma once
 
 #include "operations/steps/import/sides.hpp"
 
 namespace matriarch::operations::importing {
 
-// On the primary. Of `asked`, only what the operator can give is set.
+// Runs on the primary. In `asked`, only the fields that the user can specify are set.
 ImportFindings check_import(const Node& node, const ImportOrder& asked);
-// On each member: what it lacks to follow the source, should it come to lead.
+// Runs on each member: what the member would lack to replicate from the source if it became the primary.
 Remarks check_member(const Node& node, const ImportOrder& order);
 
-// What logical replication cannot carry in that database, each with its remedy.
+// What logical replication cannot handle in the database, each with its remedy.
 Words obstacles_in(Database& database, Side side);
 
-// Names the databases that the open side has got since the start; empty: there are none.
+// Names the databases that were created on the writable side since the start. Empty if there are none.
 std::string why_databases_stay_behind(Sides& sides);
 
 }  // namespace matriarch::operations::importing

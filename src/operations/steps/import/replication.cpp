@@ -10,7 +10,7 @@
 
 namespace matriarch::operations::importing {
 
-// Of an extension's tables, only those count that pg_dump would dump, and that we can publish.
+// An extension's table counts only if pg_dump would dump its rows and we can publish it.
 const char* const kWithImportedTables = R"(
 WITH imported AS (
   SELECT c.*, c.oid::regclass::text AS name, extension IS NOT NULL AS is_extensions,
@@ -41,7 +41,8 @@ HAVING bool_or(kind IN ('I', 'U', 'D', 'T')) AND NOT bool_or(kind = 'O')
   AND max(lsn) > (SELECT quiet_from FROM matriarch_import.state) LIMIT 1)";
 
 // A table in state 's' gets the transactions whose commit begins at srsublsn or later (should_apply_changes_for_rel in
-// worker.c). No command sets that, but it is how a subscription goes on after its own copy of a table, from 10 on.
+// worker.c). No command sets this state, but since version 10 it is how a subscription continues after its own copy of
+// a table.
 constexpr std::string_view kFollowFromCopies = R"(
 UPDATE pg_subscription_rel SET srsubstate = 's', srsublsn = as_of FROM matriarch_import.copied
 WHERE srrelid = to_regclass(name) AND srsubid = (SELECT oid FROM pg_subscription WHERE subname = '{}'); )";
@@ -51,14 +52,14 @@ INSERT INTO matriarch_import.to_copy_anew
 SELECT name FROM (SELECT srrelid::regclass::text FROM pg_subscription_rel UNION SELECT name FROM matriarch_import.copied) known (name)
 WHERE name = ANY ({}) ON CONFLICT DO NOTHING)";
 
-// Each holds a lock until the commit, and the server's table of locks is the applications' too.
+// Each table holds a lock until the commit, and the server's lock table is shared with the applications.
 constexpr std::size_t kPublishedAtOnce = 50;
 
 bool is_subscribed(Database& database, Side side) {
   return !database.at(side).ask("SELECT FROM pg_subscription WHERE subname = " + sql_literal(database.slot)).empty();
 }
 
-// For a statement whose lock makes applications wait behind it: it gives way soon, and tries again.
+// For a statement whose lock request makes applications queue behind it: uses a short lock_timeout, and retries.
 void alter_gently(Session& session, const std::string& statements, const std::string& table) {
   model::Backoff patience(kFirstPatience, kLongestPatience);
   for (auto wait = waiting(30min, 3s); wait.again();) {
@@ -70,7 +71,7 @@ void alter_gently(Session& session, const std::string& statements, const std::st
       wait.tell("waiting for a lock on " + table);
     }
   }
-  throw Failure(fmt::format("{} was in use for 30 minutes without a break", table));
+  throw Failure(fmt::format("could not lock {}, which was continuously in use for 30 minutes", table));
 }
 
 std::set<std::string> published_tables(Session& session) {
@@ -105,7 +106,7 @@ void publish_on(Database& database, Side side, const std::vector<Words>& tables)
                                spare_key.empty() ? "FULL" : "USING INDEX " + spare_key),
                    name);
     }
-    // The first copy brings the rows that CREATE EXTENSION has made here too.
+    // The initial copy includes the rows that CREATE EXTENSION has also inserted on this side.
     if (table[2] == "t" && side != database.sides.order.open) session.ask("DELETE FROM ONLY " + name);
     names.push_back(name);
   }
@@ -114,7 +115,7 @@ void publish_on(Database& database, Side side, const std::vector<Words>& tables)
                             fmt::join(some, ", ONLY ")));
 }
 
-// A table that was dropped and made anew has left the publication. The closed side still has its old rows.
+// A table that was dropped and recreated has left the publication, and the inactive side still has its old rows.
 void note_replaced_tables(Database& database, const std::vector<Words>& tables) {
   const std::set<std::string> published = published_tables(database.open());
   Words names;
@@ -124,16 +125,17 @@ void note_replaced_tables(Database& database, const std::vector<Words>& tables) 
   database.closed().ask(database.claim() + kNoteOfCopies + fmt::format(kNoteIfCopiedBefore, sql_array(names)));
 }
 
-// It is disabled. The slot is not the subscription's to make or drop.
+// The subscription is created disabled. It must neither create nor drop the slot.
 std::string subscription_statement(Database& database, Side side, const std::string& more_options) {
   Session& session = database.at(side);
   const int version = session.connection().server_version();
   std::string options = "enabled = false, create_slot = false, " + more_options;
-  if (version >= 140000) options += ", streaming = off";  // the comparison needs commits applied one after the other
-  // From 16 on rows are applied as each table's owner, who may be subject to its row security.
+  if (version >= 140000) options += ", streaming = off";  // the comparison needs commits to be applied one at a time
+  // In version 16 and later, rows are applied as each table's owner, who may be subject to row-level security.
   if (version >= 160000 && !session.ask("SELECT FROM pg_class WHERE relrowsecurity AND relforcerowsecurity").empty())
     options += ", run_as_owner = true";
-  // A subscriber must not confirm what its standbys lack. Our library sees to that without slowing each commit down.
+  // A subscriber must not acknowledge changes that its standbys lack. The matriarch_commits module ensures this without
+  // slowing down each commit.
   if (session.ask_one("SELECT current_setting('synchronous_standby_names') <> '' AND "
                       "current_setting('matriarch.subscriptions_protected', true) IS NULL") == "t")
     options += ", synchronous_commit = on";
@@ -146,10 +148,10 @@ void run_quietly(Session& session, const std::string& statements) {
   session.run_with("SELECT matriarch_import.run_quietly($1)", statements, 1min);
 }
 
-// For a standby that the cut has not reached.
+// This covers a standby that the cutover could not reach.
 void end_sessions_on_every_host(const Sides& sides, Side side) {
   for (const Login& host : sides.hosts(side)) {
-    // A host that is down has no sessions, and one that is cut off is tried again at the next look.
+    // A host that is down has no sessions, and an unreachable host is tried again at the next check.
     failure_of([&] {
       Session server(host, 1s);
       end_sessions(server, sides.order.databases);
@@ -157,7 +159,8 @@ void end_sessions_on_every_host(const Sides& sides, Side side) {
   }
 }
 
-// The source's subscription names the members that were there at the cut. One that has come since may lead one day.
+// The source's subscription lists the members that existed at the cutover. A member that has joined since may become
+// the primary.
 void introduce_members(Database& database) {
   const Sides& sides = database.sides;
   Words members;
@@ -179,7 +182,7 @@ void watch_database(Database& database, system::Wait& launch, Replication& seen)
   if (!has_follower && has_slot(database, order.open))
     database.open().ask(fmt::format("SELECT pg_replication_slot_advance({}, pg_current_wal_lsn())", slot));
   lock_out(database, other(order.open));
-  make_slot(database, other(order.open));  // after a failover that has lost it
+  make_slot(database, other(order.open));  // in case a failover has lost it
   for (std::string why; !(why = why_slot_is_held(database)).empty();) {
     if (!launch.again()) throw Failure(why);
   }
@@ -209,7 +212,7 @@ void watch_database(Database& database, system::Wait& launch, Replication& seen)
 void publish(Database& database) {
   const Side open = database.sides.order.open, closed = other(open);
   database.install(Side::kSource);
-  // The closed side comes first, for it must learn of an identity that the open one lacks.
+  // The inactive side comes first, because it must learn that the writable side lacks a replica identity.
   const auto tables = database.open().ask(
       fmt::format("{} SELECT name, has_identity, is_extensions, spare_key FROM imported WHERE NOT is_extensions OR {}",
                   kWithImportedTables, open == Side::kSource));
@@ -224,7 +227,7 @@ bool is_followed(Database& database) {
 void subscribe(Database& database) {
   const Side open = database.sides.order.open, closed = other(open);
   if (is_followed(database)) return refresh_subscription(database);
-  if (open != Side::kSource) throw Failure(database.name + ": the source does not subscribe to this cluster");
+  if (open != Side::kSource) throw Failure(database.name + ": the source has no subscription to this cluster");
   run_quietly(database.closed(), fmt::format("{}{}{}ALTER SUBSCRIPTION {} ENABLE", database.claim(),
                                              subscription_statement(database, closed, "copy_data = true"),
                                              fmt::format(kFollowFromCopies, database.slot), database.slot));
@@ -243,23 +246,24 @@ void set_subscribed(Database& database, const Words& tables, bool are_wanted) {
 void try_way_back(Database& database) {
   const std::string statement = subscription_statement(database, Side::kSource, "copy_data = false");
   try {
-    // It connects to this cluster, and asks for its tables.
+    // CREATE SUBSCRIPTION connects to this cluster, and fetches the list of its tables.
     Session& source = database.at(Side::kSource);
     source.ask("BEGIN");
     run_quietly(source, statement);
     source.ask("ROLLBACK");
   } catch (const QueryFailed& failure) {
     throw Failure(
-        fmt::format("the source cannot subscribe to this cluster, as the way back needs: {}", failure.what()));
+        fmt::format("the source cannot subscribe to this cluster, which a rollback requires: {}", failure.what()));
   }
 }
 
-// What this side has got by replication is in its own slot too, and must not be sent back. A superuser moves the start
-// past that. Anybody else subscribes from version 16 on, and can leave out what has an origin.
+// The changes that the writable side received by replication are in its own slot too, and must not be sent back. A
+// superuser advances the starting position past them. Any other role can subscribe only in version 16 and later, where
+// `origin = none` skips them.
 void turn_round(Database& database) {
   const Sides& sides = database.sides;
   const Side closed = other(sides.order.open);
-  // A write that has come after the cut, and that the subscription has taken, has left the closed side's slot.
+  // A write after the cutover that the old subscription has applied is no longer in the inactive side's slot.
   const std::string applied = database.last_applied(sides.order.open);
   unsubscribe(database, sides.order.open);
   if (applied != "0/0")
@@ -278,12 +282,12 @@ void turn_round(Database& database) {
               fmt::format("{}{}ALTER SUBSCRIPTION {} ENABLE", database.claim(), statements, database.slot));
 }
 
-// The end is read before the claim. If the claim holds, this side was still closed there: so a late step never consumes
-// what applications have written.
+// The end position is read before the claim. If the claim succeeds, this side was still closed at that position, so a
+// late step never consumes what applications have written.
 bool has_strays(Database& database) {
   Session& session = database.closed();
   if (!has_slot(database, other(database.sides.order.open)))
-    throw Failure(fmt::format("{} lacks the slot {}, so writes there would not be noticed",
+    throw Failure(fmt::format("replication slot {1} is missing on {0}, so writes there would not be detected",
                               title_of(other(database.sides.order.open)), database.slot));
   const std::string slot = sql_literal(database.slot), upto = session.ask_one("SELECT pg_current_wal_lsn()");
   const bool has_more = !session.ask(fmt::format(kStrays, fmt::arg("slot", slot), fmt::arg("upto", upto))).empty();
@@ -304,7 +308,7 @@ void forget_strays(Database& database, const std::string& position) {
 
 Replication watch(Sides& sides) {
   Replication seen;
-  // PostgreSQL begins to start workers within wal_retrieve_retry_interval, and takes one after the other.
+  // PostgreSQL starts the first worker within wal_retrieve_retry_interval, and the others one at a time.
   system::Wait launch(6s + 500ms * std::ssize(sides.databases), 50ms);
   for (Database& database : sides.databases) {
     const std::string trouble = failure_of([&] { watch_database(database, launch, seen); });
@@ -325,19 +329,21 @@ void leave(Database& database, Side side) {
   if (!database.is_installed(side)) return;
   Session& session = database.at(side);
   session.ask(database.claim());
-  // The check has refused other logical slots in this database, so those for copying a table are ours too.
+  // The check refused other logical slots in this database, so any table synchronization slots are ours too.
   const std::string ours = fmt::format(
       R"(FROM pg_replication_slots WHERE database = current_database() AND (slot_name = '{}' OR slot_name ~ '^pg_\d+_sync_\d+_{}$'))",
       database.slot,
       side == Side::kSource ? database.at(Side::kTarget).ask_one("SELECT system_identifier FROM pg_control_system()")
                             : "");
-  // An agent drops a slot that has left its configuration. If we were quicker, it would make it anew.
+  // An agent drops a slot that was removed from its configuration. If we dropped the slot first, the agent would
+  // recreate it.
   const system::Wait turn_of_agent(side == Side::kTarget || database.sides.order.is_cluster ? 3s : 0s, 0ms);
-  // One that streams may do so to a lost host. If we ended it, it would try to say so to that host, and keep its slot
-  // until TCP gives up. So wal_sender_timeout has its turn first.
+  // A WAL sender may be streaming to a failed host. If we terminated it, it would try to notify that host, and keep its
+  // slot until TCP gives up. So we wait for wal_sender_timeout first.
   const system::Wait turn_of_timeout(75s, 0ms);
   for (auto wait = waiting(2min, 100ms); !session.ask("SELECT " + ours).empty();) {
-    if (!wait.again()) throw Failure(fmt::format("the slot {} stays in use on {}", database.slot, title_of(side)));
+    if (!wait.again())
+      throw Failure(fmt::format("replication slot {} is still in use on {}", database.slot, title_of(side)));
     session.ask(fmt::format(
         "SELECT pg_terminate_backend(active_pid) {} AND ({} OR active_pid NOT IN (SELECT pid FROM pg_stat_replication "
         "WHERE state IN ('catchup', 'streaming')))",

@@ -6,7 +6,7 @@ namespace {
 
 constexpr const char* kSequencesAsJson = "SELECT coalesce(json_agg(s), '[]') FROM matriarch_import.sequences() s";
 
-// Sequences of an extension that belong to the provider are passed over.
+// An extension's sequences are skipped if they belong to the cloud provider.
 constexpr std::string_view kSetSequences = R"(
 SELECT count(setval(c.oid, value, is_called))
 FROM (SELECT * FROM json_to_recordset({}) AS s (name text, value bigint, is_called bool)
@@ -19,7 +19,7 @@ std::string statement_that_copies_sequences(Database& database) {
   return fmt::format(kSetSequences, sql_literal(database.open().ask_one(kSequencesAsJson)));
 }
 
-// It holds a lock on each sequence that it has read, so it must not wait for one.
+// The query holds a lock on each sequence that it has read, so it must not wait for another lock.
 bool follow_sequences(Database& database) {
   const std::string patience = fmt::format("SET LOCAL lock_timeout = {}; ", kFirstPatience.count());
   try {
@@ -27,7 +27,7 @@ bool follow_sequences(Database& database) {
     database.closed().ask(database.claim() + patience + fmt::format(kSetSequences, sql_literal(values)));
     return true;
   } catch (const QueryFailed& failure) {
-    // Locked, dropped meanwhile, or with bounds that were changed on one side only so far.
+    // A sequence is locked, was just dropped, or has bounds that were changed on only one side so far.
     if (!has({kLockNotAvailable, "42P01", "22003"}, failure.sqlstate)) throw;
     return false;
   }

@@ -13,20 +13,21 @@
 namespace matriarch::operations::importing {
 namespace {
 
-// Over the usual ones. A session whose host is lost must let go of its locks and its snapshot.
+// These override the usual options. A session whose client host has failed must release its locks and its snapshot.
 constexpr const char* kOptionsOfImport =
     " -c client_encoding=UTF8 -c synchronous_commit=on -c row_security=off -c lc_monetary=C"
     " -c idle_in_transaction_session_timeout=5s"
     " -c tcp_keepalives_idle=10 -c tcp_keepalives_interval=3 -c tcp_keepalives_count=3";
 constexpr std::chrono::seconds kSilenceOfLostHost{6};
 
-// Below the data directory, where the server works. It removes such a file when it starts, and no backup takes it.
+// Relative to the data directory, which is the server's working directory. The server removes such a file when it
+// starts, and backups exclude it.
 constexpr const char* kPassfile = "base/pgsql_tmp/pgsql_tmp_matriarch_import";
 
-// Only `mark` is published. The others have a key in case the site publishes all tables.
+// Only `mark` is published. The other tables have a primary key in case the user publishes all tables.
 constexpr std::string_view kOurSchema = R"(
 CREATE SCHEMA matriarch_import;
-COMMENT ON SCHEMA matriarch_import IS 'Of matriarch import, which removes it at its end';
+COMMENT ON SCHEMA matriarch_import IS 'Used by matriarch import, and removed when the import ends';
 CREATE TABLE matriarch_import.mark (number bigint PRIMARY KEY);
 CREATE TABLE matriarch_import.state (import text PRIMARY KEY, epoch bigint NOT NULL, is_closed bool NOT NULL,
   quiet_from pg_lsn, opens_at pg_lsn, has_strays bool NOT NULL, known_members text[] NOT NULL DEFAULT '{{}}');
@@ -43,7 +44,7 @@ FROM matriarch_import.locked_out WHERE grantee = 'public' OR grantee IN (SELECT 
 
 CREATE FUNCTION matriarch_import.claim(id text, new_epoch bigint) RETURNS void LANGUAGE plpgsql AS $$ BEGIN
   UPDATE matriarch_import.state SET epoch = new_epoch WHERE import = id AND epoch <= new_epoch;
-  IF NOT FOUND THEN RAISE 'a later step, or another import, has been here'; END IF;
+  IF NOT FOUND THEN RAISE 'this step was superseded by a later step, or by another import'; END IF;
 END $$;
 
 CREATE FUNCTION matriarch_import.sequences(OUT name text, OUT value bigint, OUT is_called bool)
@@ -61,7 +62,7 @@ CREATE FUNCTION matriarch_import.run_quietly(statements text) RETURNS void LANGU
 EXCEPTION WHEN query_canceled OR others THEN RAISE '%', SQLERRM;
 END $$;
 
--- It waits only for the first table, and so while it holds nothing: no application can get into a deadlock with it.
+-- Waits only for the first table, while it holds no lock, so it cannot deadlock with an application.
 CREATE FUNCTION matriarch_import.hold_writes(names text[]) RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE name text;
 BEGIN
@@ -75,7 +76,7 @@ BEGIN
   END LOOP;
 END $$)";
 
-// Sets each sequence beyond the numbers in the columns that draw on it, and returns those on which none does.
+// Advances each sequence past the values in the columns that use it, and returns the sequences that no column uses.
 constexpr const char* kAdvanceSequences = R"(
 CREATE FUNCTION matriarch_import.advance_sequences() RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE counter record; place record; edge bigint;
@@ -109,7 +110,7 @@ END $$)";
 
 constexpr std::string_view kOurDatabase = R"(
 REVOKE ALL ON DATABASE matriarch_import FROM PUBLIC;
-COMMENT ON DATABASE matriarch_import IS 'Of matriarch import, which removes it at its end';
+COMMENT ON DATABASE matriarch_import IS 'Used by matriarch import, and removed when the import ends';
 CREATE TABLE IF NOT EXISTS public.made (kind text, name text, PRIMARY KEY (kind, name));
 CREATE TABLE IF NOT EXISTS public.passwords (source text, way_back text);
 DELETE FROM public.passwords;
@@ -124,13 +125,13 @@ ALTER ROLE matriarch_import SET idle_in_transaction_session_timeout = 0;
 ALTER ROLE matriarch_import SET default_transaction_read_only = off;
 ALTER ROLE matriarch_import LOGIN REPLICATION BYPASSRLS PASSWORD {verifier})";
 
-// Where the last transaction ends that the subscription has applied. One that changes no published table does not
-// count.
+// The end of the last transaction that the subscription has applied. A transaction that changes no published table does
+// not count.
 constexpr std::string_view kLastApplied = R"(
 SELECT remote_lsn FROM pg_replication_origin_status JOIN pg_subscription s ON external_id = 'pg_' || s.oid
 WHERE subname = '{}')";
 
-// The password for the way back is new at each writing, and so serves as the nonce.
+// The password for reverse replication is regenerated each time the row is written, so it serves as the nonce.
 std::string through_cipher(const ImportOrder& order, const std::string& way_back, std::string bytes) {
   auto result = net::apply_cipher(order.key, way_back, std::move(bytes));
   if (!result) throw Failure("OpenSSL cannot encrypt or decrypt the source's password");
@@ -178,8 +179,9 @@ Session& Database::at(Side side) {
   try {
     return session.emplace(login);
   } catch (const QueryFailed& failure) {
-    throw QueryFailed(fmt::format("{} does not let us into {}: {}", title_of(side), name, failure.what()),
-                      failure.sqlstate);
+    throw QueryFailed(
+        fmt::format("could not connect to database {1} on {0}: {2}", title_of(side), name, failure.what()),
+        failure.sqlstate);
   }
 }
 
@@ -196,13 +198,14 @@ bool Database::is_installed(Side side) {
       "SELECT nspowner = (SELECT oid FROM pg_roles WHERE rolname = current_user) FROM pg_namespace "
       "WHERE nspname = 'matriarch_import'");
   if (!found.empty() && found[0][0] != "t")
-    throw Failure(fmt::format("somebody else has made a schema matriarch_import in {} on {}", name, title_of(side)));
+    throw Failure(
+        fmt::format("schema matriarch_import in database {} on {} was created by another role", name, title_of(side)));
   return !found.empty();
 }
 
 void Database::install(Side side) {
   if (is_installed(side)) return;
-  // The target gets its mark by the first copy.
+  // The target gets its mark from the initial copy.
   at(side).ask(fmt::format(kOurSchema, fmt::arg("id", sql_literal(sides.order.id))) + ";" + kAdvanceSequences +
                (side == Side::kSource ? "; INSERT INTO matriarch_import.mark VALUES (0)" : ""));
 }
@@ -240,7 +243,7 @@ std::string Database::why_not_following() {
            .ask("SELECT FROM pg_stat_subscription WHERE received_lsn > '0/0' AND subname = " + sql_literal(slot))
            .empty())
     return {};
-  return fmt::format("{}: the subscription {} does not run on {}. PostgreSQL's log there says why", name, slot,
+  return fmt::format("{}: subscription {} is not running on {}. See PostgreSQL's log there for the cause", name, slot,
                      title_of(other(sides.order.open)));
 }
 
@@ -257,9 +260,10 @@ void Database::require_slot() {
            .empty())
     return;
   throw Failure(fmt::format(
-      "{} has lost the slot {}, by a failover or a limit for its WAL. Changes of {} are missing for good: {}",
+      "{} has lost replication slot {}, because of a failover or a WAL size limit. Changes to database {} can no "
+      "longer be replicated: {}",
       title_of(sides.order.open), slot, name,
-      sides.order.open == Side::kSource ? "end this import, and begin anew" : "there is no way back any more"));
+      sides.order.open == Side::kSource ? "abandon this import, and start over" : "rollback is no longer possible"));
 }
 
 // ---- Sides ----
@@ -290,7 +294,8 @@ Login Sides::remote_login(Side side, const std::string& database) const {
       postgres::parse_conninfo(side == Side::kSource ? order.source : order.cluster.hosts()).value_or(Login());
   if (side == Side::kTarget) {
     login["user"] = kOurName;
-    // The source has no file with our authority. SCRAM, bound to the channel, proves the server instead.
+    // The source has no file with this cluster's CA certificate. SCRAM with channel binding authenticates the server
+    // instead.
     const auto& parameters = node.settings.postgresql.parameters;
     if (parameters.contains("ssl_cert_file")) login["sslmode"] = login["channel_binding"] = "require";
   }
@@ -322,7 +327,7 @@ Login Sides::login(Side side, const std::string& database) const {
 
 std::string Sides::for_program(Side side, const std::string& database, const Scratch& scratch) const {
   Login whole = login(side, database);
-  // What a program restores counts only after a later commit of ours.
+  // What a program restores counts only after one of our later commits.
   whole["options"] = "-c default_transaction_read_only=off -c role=none -c synchronous_commit=off";
   whole["passfile"] = scratch.path() / ("passwords-" + name_of(side));
   must(system::write_atomically(whole["passfile"], postgres::passfile_content(whole).value_or("")));
@@ -331,7 +336,7 @@ std::string Sides::for_program(Side side, const std::string& database, const Scr
 
 std::string Sides::for_subscription(Side side, const std::string& database, int version) const {
   Login publisher = remote_login(side, database);
-  // From 15 on a subscriber asks for these by itself.
+  // In version 15 and later, a subscriber requests these settings automatically.
   publisher["options"] = "-c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3";
   if (side == Side::kTarget) return postgres::render_with_password(publisher, version);
   publisher["passfile"] = kPassfile;
@@ -342,7 +347,7 @@ void Sides::lend_password() const {
   const fs::path file = node.data() / kPassfile;
   const std::string content = postgres::passfile_content(remote_login(Side::kSource, {})).value_or("");
   if (system::read_file(file, 1U << 16U) == content) return;
-  std::error_code error;  // the writing tells of it
+  std::error_code error;  // writing the file reports any error
   if (fs::create_directory(file.parent_path(), error)) fs::permissions(file.parent_path(), fs::perms::owner_all, error);
   must(system::write_atomically(file, content));
 }
@@ -352,7 +357,7 @@ void Sides::take_password_back() const {
 }
 
 std::string Sides::keepers() const {
-  // A superuser needs no privilege, and at a hosted source that name may be the application's.
+  // A superuser needs no privilege, and on a managed service the superuser's name may belong to the application's role.
   const Words roles = without(roles_of_members(node), {node.settings.postgresql.superuser.username});
   return fmt::format("{} || '{}'::text || current_user::text", sql_array(roles), kOurName);
 }
@@ -365,7 +370,7 @@ void Sides::keep_passwords() const {
   hush(ours);
   const std::string way_back = must(node_files::make_password());
   const auto verifier = ours.connection().encrypt_password(kOurName, way_back, "scram-sha-256");
-  if (!verifier) throw Failure("the password for the way back could not be encrypted");
+  if (!verifier) throw Failure("could not encrypt the password for reverse replication");
   const std::string kept =
       order.key.empty() ? order.offer : net::base64_encode(through_cipher(order, way_back, order.offer));
   ours.ask(fmt::format(kOurDatabase, fmt::arg("source", sql_literal(kept)), fmt::arg("way_back", sql_literal(way_back)),

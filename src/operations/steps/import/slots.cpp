@@ -10,8 +10,8 @@ bool has_slot(Database& database, Side side) {
 
 void make_slot(Database& database, Side side) {
   if (has_slot(database, side)) return;
-  tell_progress(fmt::format("{}: making a slot, which waits for the transactions that are open on {}", database.name,
-                            title_of(side)));
+  tell_progress(fmt::format("{}: creating a replication slot, which waits for open transactions on {} to finish",
+                            database.name, title_of(side)));
   const std::string failure = failure_of([&] {
     database.at(side).ask(fmt::format("SELECT pg_create_logical_replication_slot('{}', 'pgoutput')", database.slot),
                           kLongestStep);
@@ -25,8 +25,8 @@ std::string why_slot_is_held(Database& database) {
                sql_literal(database.slot))
           .empty())
     return {};
-  return fmt::format("{}: {} still sends to a subscriber that is gone, until its wal_sender_timeout", database.name,
-                     title_of(other(database.sides.order.open)));
+  return fmt::format("{}: {} is still streaming to a subscriber that is gone, until wal_sender_timeout expires",
+                     database.name, title_of(other(database.sides.order.open)));
 }
 
 Remarks await_copies_of_slots(const Sides& sides, Side side) {
@@ -36,7 +36,8 @@ Remarks await_copies_of_slots(const Sides& sides, Side side) {
   for (auto wait = waiting(1min, 200ms); wait.again();) {
     std::erase_if(hosts, [&](const Login& host) {
       std::size_t slots = 0;
-      failure_of([&] { slots = std::stoul(Session(host, 1s).ask_one(count)); });  // it restarts for the copies
+      // a standby restarts to copy the slots
+      failure_of([&] { slots = std::stoul(Session(host, 1s).ask_one(count)); });
       return slots >= sides.databases.size();
     });
     if (hosts.empty()) return {};
@@ -45,8 +46,8 @@ Remarks await_copies_of_slots(const Sides& sides, Side side) {
   Remarks lacking;
   for (Login& host : hosts)
     lacking.lines.push_back(
-        fmt::format("{}:{} has no copy of the import's slots. If {} fails over to it, the import loses changes and "
-                    "must be begun anew",
+        fmt::format("{}:{} has no copy of the import's replication slots. If {} fails over to that standby, the import "
+                    "will lose changes, and you must start it over",
                     host["host"], host["port"], title_of(side)));
   return lacking;
 }

@@ -1,4 +1,5 @@
-// The slot of each imported database, on either side. In a cluster it is permanent, so the standbys keep copies.
+// The slot of each imported database, on either side. In a Matriarch cluster it is a permanent slot, so the standbys
+// keep copies.
 #pragma once
 
 #include "operations/steps/import/sides.hpp"
@@ -6,12 +7,14 @@
 namespace matriarch::operations::importing {
 
 bool has_slot(Database& database, Side side);
-// Unless it is there. Never on a side that is followed: changes would be missing.
+// Creates the slot unless it exists. Never call this for a side that already has a subscriber, because changes would be
+// missing.
 void make_slot(Database& database, Side side);
-// Empty unless a sender still has the closed side's slot, as for a subscriber whose host was lost at the cut.
+// Empty unless a WAL sender still holds the inactive side's slot, as when the subscriber's host failed during the
+// cutover.
 std::string why_slot_is_held(Database& database);
-// Until each server of that side that answers at first has all the slots. It gives up after a minute, for a member may
-// be one that keeps none, and then names those that lack them.
+// Waits until each server of the side that responds at first has all the slots. A member may keep no slots at all, so
+// this gives up after a minute, and names the servers that lack them.
 Remarks await_copies_of_slots(const Sides& sides, Side side);
 
 }  // namespace matriarch::operations::importing

@@ -16,7 +16,7 @@ namespace {
 net::NetResult<net::HttpResponse> call_member(const std::string& api_url, const std::string& authority_file,
                                               net::HttpRequest request) {
   const auto url = net::parse_http_url(api_url, 8008);
-  if (!url) throw Failure("the offer has a bad address: " + api_url);
+  if (!url) throw Failure("the offer contains an invalid address: " + api_url);
   net::TcpEndpoint endpoint{.host = url->host, .port = url->port};
   if (url->is_tls) {
     const auto tls = net::make_client_context({.cafile = authority_file});
@@ -28,7 +28,8 @@ net::NetResult<net::HttpResponse> call_member(const std::string& api_url, const 
   return net::result_of(io, client.request(std::move(request), 1500ms));
 }
 
-// Its dynamic configuration after that patch, from the first member that takes it. An empty patch changes nothing.
+// The source's dynamic configuration after the patch, from the first member that accepts it. An empty patch changes
+// nothing.
 json::object patched_configuration(const SourceOffer& offer, const json::object& patch) {
   const Scratch scratch;
   const std::string authority = offer.cluster.authority.empty() ? "" : (scratch.path() / "authority.crt").string();
@@ -44,7 +45,7 @@ json::object patched_configuration(const SourceOffer& offer, const json::object&
     failure = fmt::format("{}: {}", member.name,
                           answer ? fmt::format("{} {}", answer->status, answer->body) : answer.error().what);
   }
-  throw Failure("the API of the source's cluster is not reached. " + failure);
+  throw Failure("could not use the source cluster's REST API. " + failure);
 }
 
 void configure(const Sides& sides, bool is_final) {
@@ -72,27 +73,31 @@ bool leads_to(Session& console, const model::ClusterAddress& cluster) {
 std::string why_source_may_lose_commits(const Sides& sides) {
   if (!sides.order.is_cluster) return {};
   if (model::modes_of(patched_configuration(sides.offer(), {})).synchronous != model::SynchronousMode::kOff) return {};
-  return "a failover of the source's cluster could open it again after the cut. Set synchronous_mode=true there";
+  return "the source cluster has no synchronous mode, so a failover could admit applications to it again after the "
+         "cutover. Set synchronous_mode=true in the source cluster";
 }
 
 void check_source_cluster(const Sides& sides, ImportFindings& found) {
   if (!sides.order.is_cluster) return;
   const SourceOffer offer = sides.offer();
-  // This patch changes nothing, and shows that the login works.
+  // This patch changes nothing, but proves that the credentials work.
   const json::object dynamic = patched_configuration(offer, {{"matriarch_import", nullptr}});
-  if (model::modes_of(dynamic).paused) found.obstacles.emplace_back("the source's cluster is paused. Resume it");
+  if (model::modes_of(dynamic).paused) found.obstacles.emplace_back("the source cluster is paused. Resume it");
   if (const std::string why = why_source_may_lose_commits(sides); !why.empty()) found.obstacles.push_back(why);
   if (!sides.node.settings.pgbouncer.hosts.empty())
     found.obstacles.emplace_back(
-        "this cluster has a PgBouncer. Remove it until the cut: it takes over those of the source");
+        "this cluster has its own PgBouncer. Remove it until the cutover, because this cluster takes over the source's "
+        "PgBouncers");
   for (const model::Router& router : model::routers_in(dynamic)) {
     if (router.kind == model::RouterKind::kDirect)
       found.notes.push_back(
-          fmt::format("Applications on {} connect directly, and need new addresses.", router.host_name()));
+          fmt::format("Applications on {} connect directly, and will need new addresses.", router.host_name()));
   }
   found.changes.emplace_back(
-      "its configuration gets those slots, for which its standbys may restart, and matriarch.import for its routers");
-  found.notes.emplace_back("The source's PgBouncers and HAProxies follow the open side. A virtual IP does not.");
+      "its dynamic configuration gets these slots, for which its standbys may restart, and the key matriarch.import "
+      "for its routers");
+  found.notes.emplace_back(
+      "The source's PgBouncer and HAProxy routers will follow the cutover. A virtual IP will not.");
 }
 
 void tell_source_cluster(const Sides& sides) {
@@ -109,7 +114,8 @@ void move_routers(const Sides& sides) {
     for (system::Wait wait(3s, 5ms); !leads_to(console, open);) {
       if (!wait.again())
         throw Failure(
-            fmt::format("the PgBouncer at {} does not follow. Its follower must run, in this version of Matriarch",
+            fmt::format("the PgBouncer at {} has not switched to the other cluster. Check that its router agent is "
+                        "running, with this version of Matriarch",
                         model::host_and_port(address)));
     }
   }

@@ -1,5 +1,5 @@
-// A source that is a Matriarch cluster. Through its API, its slots are made permanent and its routers are told which
-// side is open. For any other source these do nothing.
+// A source that is a Matriarch cluster. Through its REST API, the import makes its slots permanent and tells its
+// routers which side is writable. For any other source these functions do nothing.
 #pragma once
 
 #include "operations/steps/import/sides.hpp"
@@ -7,17 +7,18 @@
 namespace matriarch::operations::importing {
 
 void check_source_cluster(const Sides& sides, ImportFindings& found);
-// Empty if its cluster has a synchronous mode. That it is closed is a commit like any other.
+// Empty if the source cluster has a synchronous mode. Closing it is an ordinary commit, which a failover could
+// otherwise lose.
 std::string why_source_may_lose_commits(const Sides& sides);
 
-// Brings its configuration up to date: the routers are to lead to `order.open`.
+// Updates the source's configuration, so that its routers point to `order.open`.
 void tell_source_cluster(const Sides& sides);
-// The same, and waits until its PgBouncers lead there.
+// The same, and waits until its PgBouncers point there.
 void move_routers(const Sides& sides);
-// Takes the slots out. The routers stay where they are.
+// Removes the slots from the source's configuration. The routers keep pointing where they do.
 void release_source_cluster(const Sides& sides);
 
-// Enters its PgBouncers in this member's file, so that it can pause them, or takes them out.
+// Adds the source's PgBouncers to this member's configuration file, so that the member can pause them, or removes them.
 void list_poolers_of_source(const Sides& sides, bool are_listed);
 
 }  // namespace matriarch::operations::importing

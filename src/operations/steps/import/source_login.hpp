@@ -1,4 +1,4 @@
-// The connection string of an import's source as it goes on record: complete, and without a secret.
+// The connection string of an import's source, as the operation's record stores it: complete, and without secrets.
 #pragma once
 
 #include <expected>
@@ -7,10 +7,10 @@
 
 namespace matriarch::operations {
 
-// From what the operator has given as --from. The error says what is wrong with it.
+// Built from the value of --from. The error says what is wrong with that value.
 std::expected<std::string, std::string> source_from_option(const std::string& text);
 
-// Nothing: the offer names no member that can be connected to.
+// Returns nullopt if the offer lists no member to connect to.
 std::optional<std::string> source_from_offer(const SourceOffer& offer);
 
 }  // namespace matriarch::operations

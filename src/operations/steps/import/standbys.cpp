@@ -5,8 +5,8 @@ namespace {
 
 constexpr model::Milliseconds kToReplay = 2s;
 
-// A logical sender is in a database. What only receives WAL, or takes a backup, reports no replay. Without
-// pg_read_all_stats only the name is shown.
+// A logical WAL sender is connected to a database. A client that only receives WAL, or takes a backup, reports no
+// replay position. Without pg_read_all_stats only the name is shown.
 constexpr std::string_view kStandbysThat = R"(
 SELECT application_name || coalesce(' at ' || host(client_addr), '') FROM pg_stat_replication
 WHERE pid NOT IN (SELECT pid FROM pg_stat_activity WHERE datid IS NOT NULL)
@@ -37,12 +37,12 @@ std::string why_streaming_ones_are_late(Sides& sides, const std::string& positio
     if (limit.is_over()) break;
   }
   return fmt::format(
-      "a standby of {} is behind by more than 2 s, and would let applications in if it were promoted: {}. Let it catch "
-      "up, or stop it. If it is delayed on purpose, name it by --without-standby",
+      "a standby of {} lags by more than 2 s, and would admit applications if it were promoted: {}. Let it catch up, "
+      "or stop it. If it is delayed on purpose, name it with --without-standby",
       title_of(sides.order.open), joined(late, ", "));
 }
 
-// Empty for a host of a foreign source.
+// Empty if the source is not a Matriarch cluster.
 std::string member_at(const Sides& sides, const Login& host) {
   const model::ClusterAddress cluster = sides.order.open == Side::kSource ? sides.offer().cluster : sides.order.cluster;
   for (const model::ListedMember& member : cluster.members) {
@@ -51,7 +51,7 @@ std::string member_at(const Sides& sides, const Login& host) {
   return {};
 }
 
-// A delayed standby gets the closing later, and its sessions are ended then.
+// A delayed standby replays the REVOKE later, and its sessions are terminated then.
 std::unique_ptr<Session> session_if_standby(const Login& host, const std::string& streaming_member,
                                             const Words& left_out) {
   std::unique_ptr<Session> session;
@@ -59,9 +59,9 @@ std::unique_ptr<Session> session_if_standby(const Login& host, const std::string
     auto server = std::make_unique<Session>(host, streaming_member.empty() ? 1s : kToReplay);
     if (server->ask_one(fmt::format(kIsAwaited, sql_array(left_out))) == "t") session = std::move(server);
   });
-  // A host that is down has no sessions, but one that streams is not down.
+  // A host that is down has no sessions, but a member that is streaming is not down.
   if (failure.empty() || streaming_member.empty()) return session;
-  throw Failure(fmt::format("{} does not let us in, so its sessions cannot be ended. Mend or stop that member: {}",
+  throw Failure(fmt::format("could not connect to {} to terminate its sessions. Fix or stop that member: {}",
                             streaming_member, failure));
 }
 
@@ -71,24 +71,24 @@ std::string why_standbys_are_hidden(const Sides& sides, Session& server) {
   const Words hidden = standbys_that("state IS NULL", sides, server);
   if (hidden.empty()) return {};
   return fmt::format(
-      "The cut must see how far the source's standbys have come: {}. GRANT pg_read_all_stats to the role of --from, "
-      "after `import start` on both sides",
+      "The cutover needs the replay position of these standbys of the source: {}. GRANT pg_read_all_stats to the "
+      "--from role (on both sides, if `import start` has already run)",
       joined(hidden, ", "));
 }
 
 std::string why_standbys_would_be_late(Sides& sides) {
   Database& first = sides.databases.front();
-  // A synchronous cluster of ours promotes no member that was away.
+  // A Matriarch cluster in synchronous mode never promotes a member that was disconnected.
   if (sides.order.open == Side::kSource && !sides.order.is_cluster) {
     const Words slots =
         first.open().ask_column(fmt::format(kSlotsOfAbsentOnes, sql_array(sides.order.without_standbys)));
     if (!slots.empty())
       return fmt::format(
-          "the source has slots of standbys that are away, and would let applications in if they were promoted: {}. "
-          "Start them, drop the slots, or name the slots by --without-standby",
+          "the source has slots of disconnected standbys, which would admit applications if they were promoted: {}. "
+          "Start the standbys, drop the slots, or name the slots with --without-standby",
           joined(slots, ", "));
   }
-  // A delay holds back only commits, so the position is one after a commit.
+  // recovery_min_apply_delay holds back only commits, so the position must come after a commit.
   first.open().ask(first.claim());
   try {
     Standbys(sides).await_replay(first.position_before_commit());
@@ -121,8 +121,8 @@ std::vector<std::unique_ptr<Session>> Standbys::await_replay(const std::string& 
     for (system::Wait wait(system::kNoLimit, 2ms); wait.again() && standby->ask(look).empty();) {
       if (limit.is_over())
         throw Failure(
-            fmt::format("the standby at {} is behind, so its sessions cannot be ended for good. Let it catch up, stop "
-                        "it, or name it so by --without-standby",
+            fmt::format("the standby at {} is lagging, so applications cannot be locked out of it. Let it catch up, "
+                        "stop it, or pass this address to --without-standby",
                         standby->ask_one("SELECT concat(host(inet_server_addr()), ':', inet_server_port())")));
     }
     sessions.push_back(std::move(standby));

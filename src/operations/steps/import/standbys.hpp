@@ -1,5 +1,5 @@
-// The standbys of the side that a cut closes. One that lacks the closing would let applications in after a failover,
-// and a session on one outlasts its promotion.
+// The standbys of the side that a cutover closes. A standby that has not replayed the REVOKE would admit applications
+// after a failover, and a session on a standby survives its promotion.
 #pragma once
 
 #include <future>
@@ -8,16 +8,17 @@
 
 namespace matriarch::operations::importing {
 
-// Empty if we can see how far each standby of that server has come.
+// Empty if we can see the replay position of each standby of the server.
 std::string why_standbys_are_hidden(const Sides& sides, Session& server);
-// Sends a commit. Empty if each standby of the open side replays it as quickly as it will have to at the cut.
+// Sends a commit. Empty if each standby of the writable side replays it as quickly as it will have to during the
+// cutover.
 std::string why_standbys_would_be_late(Sides& sides);
 
 class Standbys {
  public:
-  // Begins to log in to those whose address we know.
+  // Starts connecting to the standbys whose address we know.
   explicit Standbys(Sides& sides);
-  // Until all have replayed that position, for 2 s at most. Returns the sessions on them.
+  // Waits up to 2 s until all standbys have replayed the position. Returns our sessions on them.
   std::vector<std::unique_ptr<Session>> await_replay(const std::string& position);
 
  private:

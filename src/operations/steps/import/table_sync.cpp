@@ -9,7 +9,7 @@ namespace matriarch::operations::importing {
 namespace {
 
 constexpr std::int64_t kMostFailures = 3;
-// Longer than the minute for which the sender of a lost host keeps its slot.
+// Longer than the minute for which a WAL sender keeps its slot after the subscriber's host has failed.
 constexpr std::chrono::minutes kLongestIdle{2};
 
 // Before version 15 there is no such view, and the counter has another name from 19 on.
@@ -17,23 +17,24 @@ constexpr std::string_view kFailedCopies = R"(
 SELECT coalesce(sum(value::bigint), 0) FROM pg_stat_subscription_stats s, jsonb_each_text(to_jsonb(s))
 WHERE subname LIKE 'matriarch\_import\_%' AND key IN ('sync_error_count', 'sync_table_error_count'))";
 
-// A worker that fails at once is started again and again. Only a superuser is sure to see when one began.
+// A worker that fails immediately is restarted over and over. Only a superuser can always see when a worker started.
 constexpr const char* kLastingCopies = R"(
 SELECT (subid, relid), pid FROM pg_stat_subscription JOIN pg_stat_activity USING (pid) WHERE relid > 0
   AND subname LIKE 'matriarch\_import\_%' AND (backend_start > now() - interval '3 s') IS NOT TRUE)";
 
-// Tables whose rows are copied, and which still have to catch up, each with the slot for that (tablesync.c).
+// Tables whose rows are copied, but which still have to catch up, each with its synchronization slot (tablesync.c).
 constexpr std::string_view kCatchingUp = R"(
 SELECT srrelid::regclass, format('pg_%s_sync_%s_%s', srsubid, srrelid, system_identifier)
 FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid, pg_control_system()
 WHERE srsubstate = 'f' AND subname = {})";
 
-// One in state 's' has its rows, and gets its changes from the subscription's own worker.
+// A table in state 's' has its rows, and gets its changes from the subscription's apply worker.
 constexpr std::string_view kTablesInSync = R"(
 SELECT srrelid::regclass, pg_table_size(srrelid) FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid
 WHERE srsubstate NOT IN ('r', 's') AND subname = {})";
 
-// Those of first_copy to which a table refers that the subscription copies, in a later snapshot.
+// Tables that first_copy has copied, and that are referenced by a table that the subscription copies in a later
+// snapshot.
 constexpr const char* kAheadOfReferrers = R"(
 SELECT name, file FROM matriarch_import.copied WHERE to_regclass(name) IN (
   SELECT confrelid FROM pg_constraint JOIN pg_subscription_rel ON srrelid = conrelid
@@ -53,7 +54,7 @@ DO $$ DECLARE one regclass; BEGIN
     BEGIN EXECUTE format('TRUNCATE ONLY %s', one);
     EXCEPTION WHEN feature_not_supported THEN
       IF current_setting('session_replication_role') <> 'replica' THEN
-        RAISE '% must be copied anew. Drop the foreign keys that refer to it, on both sides until after the cut', one;
+        RAISE '% must be copied again. Drop the foreign keys that reference it, on both sides, until the cutover', one;
       END IF;
       EXECUTE format('DELETE FROM ONLY %s', one);
     END;
@@ -70,7 +71,7 @@ struct CopyProgress {
   Words names_left;
 };
 
-// `sizes` has each table that was ever seen to be copied.
+// `sizes` holds every table that has been seen in synchronization so far.
 void add_progress(Database& database, std::map<std::string, std::uint64_t>& sizes, CopyProgress& progress) {
   std::map<std::string, std::uint64_t> copied;
   for (const Words& table : database.closed().ask(fmt::format(kTablesInSync, sql_literal(database.slot)))) {
@@ -93,8 +94,9 @@ void note_to_copy_anew(Database& database, const std::string& table) {
                                     database.claim(), sql_literal(table)));
 }
 
-// PostgreSQL drops a table's slot at the publisher before the subscriber has saved that it has caught up. After a crash
-// or failover in between, it asks for that slot for ever. The state is read twice, for a sound copy passes through it.
+// PostgreSQL drops a table's slot on the publisher before the subscriber has recorded that the table has caught up.
+// After a crash or failover in between, the subscriber asks for that slot forever. The state is read twice, because a
+// healthy copy also passes through it.
 void note_stuck_tables(Database& database) {
   const std::string catching_up = fmt::format(kCatchingUp, sql_literal(database.slot));
   std::vector<Words> tables = database.closed().ask(catching_up);
@@ -110,7 +112,8 @@ void note_stuck_tables(Database& database) {
   for (const Words& table : tables) note_to_copy_anew(database, table[0]);
 }
 
-// A TRUNCATE between the two snapshots would be applied to such a table alone, which PostgreSQL refuses for ever.
+// A TRUNCATE between the two snapshots would be applied to the referenced table alone, which PostgreSQL would reject
+// forever.
 void note_truncated_tables(Database& database) {
   for (const Words& table : database.closed().ask(kAheadOfReferrers)) {
     const std::string name = sql_literal(table[0]);
@@ -122,11 +125,12 @@ void note_truncated_tables(Database& database) {
   }
 }
 
-// They leave the subscription, are emptied, and join it again. The note outlasts a failover in between.
+// The tables are removed from the subscription, emptied, and added again. The list of them survives a failover in
+// between.
 void copy_noted_tables_anew(Database& database) {
   const Words names = unfinished_tables(database);
   if (names.empty()) return;
-  tell_progress(fmt::format("{}: copying {} anew", database.name, some_of(names)));
+  tell_progress(fmt::format("{}: copying {} again", database.name, some_of(names)));
   set_subscribed(database, names, false);
   database.closed().ask(database.claim() + std::string(kEmptyNotedTables), kLongestStep);
   set_subscribed(database, names, true);
@@ -146,12 +150,14 @@ std::string note_tables_to_copy_anew(Sides& sides) {
     }
   }
   if (!unknown.empty())
-    return "--copy-anew wants DATABASE.SCHEMA.TABLE, as the comparison prints it. There is no " + joined(unknown, ", ");
+    return "--copy-anew requires DATABASE.SCHEMA.TABLE, as the comparison prints it. No such table: " +
+           joined(unknown, ", ");
   for (const auto& [database, table] : found) {
     if (!sides.is_superuser(other(sides.order.open)) &&
         !database->closed().ask(fmt::format(kIsReferredTo, sql_literal(table))).empty())
       return fmt::format(
-          "Only a superuser could empty {}. Drop the foreign keys that refer to it, on both sides until after the cut",
+          "Only a superuser can empty {}, because foreign keys reference it. Drop them on both sides, and add them "
+          "again after the cutover",
           table);
   }
   for (const auto& [database, table] : found) note_to_copy_anew(*database, table);
@@ -173,7 +179,8 @@ void await_table_sync(Sides& sides, Copy which) {
   const char* closed = title_of(other(sides.order.open));
   std::int64_t failures_before = 0;
   std::uint64_t left_before = 0;
-  std::map<std::string, std::set<std::string>> workers;  // by table: PostgreSQL counts none that was ended
+  // by table: PostgreSQL does not count a terminated worker as an error
+  std::map<std::string, std::set<std::string>> workers;
   system::Wait idle(kLongestIdle, 0ms);
   for (auto wait = waiting(system::kNoLimit, 500ms); wait.again();) {
     CopyProgress progress;
@@ -186,7 +193,7 @@ void await_table_sync(Sides& sides, Copy which) {
     }
     if (progress.tables_left == 0) return;
     const bool has_advanced = progress.tables_left != std::exchange(left_before, progress.tables_left);
-    // PostgreSQL tries a table again by itself, and often succeeds.
+    // PostgreSQL retries a table automatically, and often succeeds.
     if (has_advanced) failures_before = failed_copies(subscriber);
     const std::vector<Words> copies = subscriber.ask(kLastingCopies);
     bool fails = failed_copies(subscriber) >= failures_before + kMostFailures;
@@ -195,14 +202,14 @@ void await_table_sync(Sides& sides, Copy which) {
       fails = fails || std::ssize(workers[copy[0]]) > kMostFailures;
     }
     if (fails)
-      throw Failure(
-          fmt::format("the copy of a table fails again and again. PostgreSQL's log on {} says why. These are left: {}",
-                      closed, some_of(progress.names_left)));
+      throw Failure(fmt::format(
+          "the copy of a table keeps failing. See PostgreSQL's log on {} for the cause. Remaining tables: {}", closed,
+          some_of(progress.names_left)));
     if (has_advanced || !copies.empty()) idle.renew();
     if (idle.is_over())
-      throw Failure(fmt::format("no table has been copied for {} minutes. PostgreSQL's log on {} says why",
+      throw Failure(fmt::format("no table has been copied for {} minutes. See PostgreSQL's log on {} for the cause",
                                 kLongestIdle.count(), closed));
-    wait.tell(fmt::format("{} % of {}; {} of {} tables are left", 100 * progress.bytes_done / (progress.bytes + 1),
+    wait.tell(fmt::format("{} % of {}; {} of {} tables remaining", 100 * progress.bytes_done / (progress.bytes + 1),
                           checks::bytes_text(progress.bytes), progress.tables_left, progress.tables));
   }
 }

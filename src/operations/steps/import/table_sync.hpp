@@ -1,4 +1,4 @@
-// The copies that a subscription makes by itself: of tables that come later, and of those that first_copy leaves to it.
+// PostgreSQL's own table synchronization, which copies tables that are added later, and those that first_copy skips.
 #pragma once
 
 #include "operations/steps/import/sides.hpp"
@@ -7,14 +7,15 @@ namespace matriarch::operations::importing {
 
 enum class Copy : std::uint8_t { kFirst, kLater };
 
-// Until the closed side has every published table. A table whose copy PostgreSQL cannot complete is copied anew.
-// Throws if a copy fails again and again, or if none runs for minutes.
+// Waits until the inactive side has every published table. A table whose copy PostgreSQL cannot complete is copied
+// again. Throws if a copy fails repeatedly, or if no copy runs for minutes.
 void await_table_sync(Sides& sides, Copy which);
-// So that the next await_table_sync() copies the tables anew that the operator has named. Returns why it cannot, and
-// then notes none.
+// Records the tables of --copy-anew, so that the next await_table_sync() copies them again. If that is not possible,
+// returns the reason and records none.
 std::string note_tables_to_copy_anew(Sides& sides);
 
-// Before the subscription ends, with which it would be forgotten: the tables that it has still to copy.
+// Records the tables that the subscription has yet to copy. Call this before dropping the subscription, which would
+// lose that information.
 void note_unfinished_tables(Database& database);
 Words unfinished_tables(Database& database);
 

@@ -16,7 +16,7 @@ void WorkPool::run(std::size_t workers, const std::function<void()>& look, const
   threads.reserve(workers);
   for (std::size_t worker = 0; worker < workers; ++worker) threads.emplace_back([this, worker] { work(worker); });
   std::unique_lock lock(mutex_);
-  // A job may get stuck just after it was interrupted, so that is repeated.
+  // A job may block just after it was interrupted, so the interruption is repeated.
   while (running_ > 0 || !is_over()) {
     const std::function<void()>& action = failure_ ? interrupt : look;
     lock.unlock();

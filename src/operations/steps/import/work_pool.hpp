@@ -1,4 +1,4 @@
-// Jobs that block, on a few threads.
+// Runs blocking jobs on a few threads.
 #pragma once
 
 #include <condition_variable>
@@ -12,13 +12,13 @@ namespace matriarch::operations::importing {
 
 class WorkPool {
  public:
-  // `worker` counts from 0, for what a thread keeps from job to job.
+  // `worker` numbers the threads from 0, for state that a thread keeps between jobs.
   using Job = std::function<void(std::size_t worker)>;
 
-  // They come before all that wait, in their order. A job may call this.
+  // Queues the jobs, in their order, ahead of all waiting jobs. A job may call this.
   void put_first(std::vector<Job> jobs);
-  // Until all jobs are done, with a call of `look` twice a second. After a failure no job begins, and `interrupt` may
-  // end those that run. The first failure is thrown when they have ended.
+  // Runs until all jobs are done, and calls `look` twice a second. After a failure no job starts, and `interrupt` may
+  // abort the running jobs. The first failure is thrown when they have ended.
   void run(std::size_t workers, const std::function<void()>& look = {}, const std::function<void()>& interrupt = {});
 
  private:

@@ -5,9 +5,9 @@
 namespace matriarch::operations::one_table {
 namespace {
 
-// The functions, operators and types that the parts {0} use, and whether the building may call them. It evaluates no
-// default or policy, and a CHECK only to attach a table to its parent, or if it is one of {1}, which are added after
-// the rows. But a type may check a mere literal.
+// The functions, operators and types that the parts {0} use, and whether building the table may call them. Building
+// evaluates no default or policy. It evaluates a CHECK only to attach a table to its parent, or if the CHECK is one of
+// {1}, which are added after the rows. But a type may check even a literal.
 constexpr std::string_view kCode = R"(
 WITH users (classid, objid, runs) AS (SELECT tableoid, oid, true FROM pg_class WHERE oid = ANY ({0})
   UNION ALL SELECT d.tableoid, d.oid, attgenerated <> '' FROM pg_attrdef d JOIN pg_attribute ON attrelid = adrelid AND attnum = adnum
@@ -37,8 +37,8 @@ Words superusers_of(Session& session) {
   return session.ask_column("SELECT oid::regrole FROM pg_roles WHERE rolsuper");
 }
 
-// For each role that can change some of that code today, or could then, one piece of it. REASSIGN OWNED gives code to
-// a role that has never read it.
+// Each role that can change some of that code now, or could at the recovery target, with one example of its code.
+// REASSIGN OWNED can give code to a role that has never read it.
 Texts authors_of_code(Session& copy, Session& living, const Original& original, bool only_if_it_runs) {
   const Texts roles = roles_today(copy, living);
   const Words former_superusers = superusers_of(copy);
@@ -53,7 +53,7 @@ Texts authors_of_code(Session& copy, Session& living, const Original& original, 
   return authors;
 }
 
-// The statements know code only by its name, which anybody who may create in its schema can have taken since.
+// The statements refer to code only by name, and any role with CREATE on its schema may have taken that name since.
 void refuse_namesakes(Session& copy, Session& living, const Original& original, const Words& trusted) {
   const Texts roles = roles_today(copy, living);
   for (const Words& row : code_of(copy, original)) {
@@ -62,8 +62,8 @@ void refuse_namesakes(Session& copy, Session& living, const Original& original, 
       const auto is_same = [&](const std::string& then) { return roles.contains(then) && roles.at(then) == author; };
       if (std::ranges::any_of(copy.ask_column(query), is_same)) continue;
       throw Failure(fmt::format(
-          "the table uses {}, which is code of {} today, and was not then. Drop in the copy what uses it, or read it "
-          "and make a superuser its owner, and repeat the command",
+          "the table uses {}, which now belongs to {}, but did not at the recovery target. Drop the objects that use "
+          "it in the temporary instance, or review it and make a superuser its owner. Then repeat the command",
           row[1], author));
     }
   }
@@ -89,11 +89,12 @@ std::string choose_builder(Session& copy, Session& living, const Original& origi
   const Words ordinary = without(without({owner, former}, superusers), {""});
   for (const auto& [author, code] : authors_of_code(copy, living, original, !ordinary.empty())) {
     if (has(superusers, author) || (has_one_owner && author == owner)) continue;
-    throw Failure(fmt::format(
-        "the table has had several owners, and uses {} of {}, which could get at the rows and rights of the others. "
-        "Restore each partition by its own name, or drop in the copy what uses that, and repeat the command. If you "
-        "have read and trust it, make a superuser its owner instead, in the copy too",
-        code, author));
+    throw Failure(
+        fmt::format("the table has had several owners, and uses {} (owner: {}), which could access the other owners' "
+                    "rows and privileges. Restore each partition by its own name, or drop the objects that use this "
+                    "code in the temporary instance, and repeat the command. If you have reviewed the code and trust "
+                    "it, make a superuser its owner instead, in the temporary instance too",
+                    code, author));
   }
   return ordinary.empty() ? owner : ordinary.front();
 }

@@ -19,19 +19,19 @@ void keep_largest(std::vector<Mishap>& changes) {
   changes.resize(std::min(changes.size(), kMostMishapsOfAKind));
 }
 
-// The newest first. Of a table that is emptied every minute, the last few times are enough.
+// Newest first. For a table that is truncated every minute, the last few times are enough.
 void put_in_order(std::vector<Mishap>& mishaps) {
   std::ranges::sort(mishaps, std::greater(), &Mishap::commit);
   std::map<MishapKind, std::size_t> seen;
   std::erase_if(mishaps, [&](const Mishap& one) { return ++seen[one.kind] > kMostMishapsOfAKind; });
 }
 
-// The table's whole name, if that row has the wanted name in a schema that may be meant.
+// The table's qualified name, if the row has the wanted name in a schema that may be meant.
 std::optional<std::string> name_if_wanted(const DatabaseToday& database, const postgres::CatalogRow& table,
                                           const std::multimap<Oid, std::uint32_t>& rows_of_commit, Oid highest) {
   const Oid schema = postgres::schema_if_named(table, database.hash_of_name);
   if (const auto known = database.in_schema.find(schema); known != database.in_schema.end()) return known->second;
-  // DROP SCHEMA ... CASCADE. The bound keeps out the rows of other catalogs, whose numbers are as good as random.
+  // DROP SCHEMA ... CASCADE. The upper bound excludes rows of other catalogs, whose numbers are practically random.
   const auto [first, last] = rows_of_commit.equal_range(schema);
   if (first == last || schema > highest) return std::nullopt;
   for (const auto& [oid, hash] : std::ranges::subrange(first, last)) {
@@ -70,7 +70,7 @@ void History::end_transaction(const postgres::WalChange& change, std::string_vie
     const Replacement commit{{.commit = change.lsn, .time = model::format_timestamp(time, {}, ' ')}, xids, ended};
     note_rows(commit.mishap, xids);
     for (const DatabaseToday& database : databases_) note_drops(database, commit);
-    // Its work stays, and that in an earlier span of WAL may still be added.
+    // The transaction's work is kept, because its work in an earlier span of WAL may still be added.
     if (touches_living_table(ended)) return static_cast<void>(replacements_.emplace(change.lsn, commit));
   }
   for (const std::uint32_t xid : xids) work_.erase(xid);
@@ -101,7 +101,8 @@ void History::note_rows(const Mishap& commit, const std::vector<std::uint32_t>& 
   }
 }
 
-// It also notes a table of that name that was only altered. So the last commit counts, and only if the table is gone.
+// This also records a table of that name that was only altered. So only the last commit counts, and only if the table
+// no longer exists.
 void History::note_drops(const DatabaseToday& database, const Replacement& commit) {
   const auto is_here = [&](const PlacedFile& one) { return one.file.database == database.oid; };
   if (std::ranges::none_of(commit.ended.dropped, is_here) || commit.ended.relations.empty()) return;
@@ -139,9 +140,10 @@ std::set<RelationFile> History::follow_files(Oid partition, RelationFile today,
     if (!std::ranges::contains(commit.ended.relations, partition)) continue;
     Work work = work_of(commit.xids);
     std::erase_if(work.made, [&](const PlacedFile& one) { return !files.contains(one.file); });
-    // REINDEX makes files too, but does not lock the table so.
+    // REINDEX creates files too, but takes no ACCESS EXCLUSIVE lock on the table.
     if (work.made.empty() || !work.locked.contains(partition)) continue;
-    // A rewrite fills a new relation, and takes over its file. SET TABLESPACE makes one where none is dropped.
+    // A rewrite fills a new relation, and takes over its file. SET TABLESPACE creates a file in a tablespace in which
+    // none is dropped.
     const bool keeps_rows = std::ranges::any_of(work.made, [&](const PlacedFile& one) {
       return std::ranges::contains(commit.ended.relations, one.file.number) ||
              !std::ranges::contains(commit.ended.dropped, one.tablespace, &PlacedFile::tablespace);

@@ -1,7 +1,7 @@
-// What has happened to the tables of one name, as the WAL and today's catalogs tell it. Pure.
+// What has happened to the tables of one name, according to the WAL and the current catalogs. Pure.
 //
-// A living table is followed backwards by its files. A dropped one is known by the hash of its name in the commit. Both
-// only say where to look: the restored copy shows whether the table is there.
+// A live table is traced backwards through its files. A dropped table is recognized by the hash of its name in the
+// commit record. Both only suggest a recovery target: the temporary instance shows whether the table is really there.
 #pragma once
 
 #include <set>
@@ -23,9 +23,9 @@ struct LivingTable {
 struct DatabaseToday {
   Oid oid = 0;
   std::string name;
-  std::uint32_t hash_of_name = 0;  // of the wanted table
-  // The whole name that the table has in each schema that may be meant: by the schema's OID, and by the hash of its
-  // name for one that has been dropped.
+  std::uint32_t hash_of_name = 0;  // of the wanted table's name
+  // The table's qualified name in each schema that may be meant: by the schema's OID and, for a dropped schema, by the
+  // hash of its name.
   std::map<Oid, std::string> in_schema = {}, in_schema_named = {};
   bool takes_any_schema = true;
   std::vector<LivingTable> tables = {};
@@ -34,7 +34,7 @@ struct DatabaseToday {
 class History {
  public:
   struct Sources {
-    std::function<std::string(model::Lsn)> record;  // the bytes of the one that take() was just given
+    std::function<std::string(model::Lsn)> record;  // the bytes of the record that take() was just given
     std::function<bool(const DatabaseToday&, Oid relation)> exists_today;
   };
   History(std::vector<DatabaseToday> databases, Sources sources);
@@ -53,7 +53,7 @@ class History {
     std::set<Oid> locked;
     std::map<postgres::RelationFile, RowCount> rows;
   };
-  // A commit that has dropped files, and has touched one of the living tables.
+  // A commit that dropped files and touched one of the live tables.
   struct Replacement {
     Mishap mishap;
     std::vector<std::uint32_t> xids;

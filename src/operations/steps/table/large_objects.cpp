@@ -25,7 +25,7 @@ void copy_content(Session& copy, Session& living, const std::string& object,
 
 }  // namespace
 
-// Each is made by its owner, because to give it away would hold a lock for each until the commit.
+// Each object is created as its owner, because changing the owner would hold one lock per object until the commit.
 std::uint64_t bring_large_objects(Session& copy, Session& living, const std::string& named,
                                   const std::function<void(std::size_t)>& passed) {
   if (copy.ask("SELECT FROM pg_largeobject_metadata LIMIT 1").empty()) return 0;
@@ -56,7 +56,7 @@ UnlikeObjects compare_large_objects(Session& copy, Session& living) {
   for (Oid last = 0;;) {
     const auto then = digests(copy, fmt::format("oid > '{}' ORDER BY oid LIMIT 1000", last));
     if (then.empty()) return unlike;
-    tell_progress("the table is back; comparing the database's large objects");
+    tell_progress("the table is restored; comparing the database's large objects");
     const auto today = digests(living, fmt::format("oid = ANY ({})", oid_array(then | std::views::keys)));
     unlike.missing += then.size() - today.size();
     for (const auto& [object, digest] : today) unlike.changed += digest == then.at(object) ? 0 : 1;

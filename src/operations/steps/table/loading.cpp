@@ -3,7 +3,7 @@
 namespace matriarch::operations::one_table {
 namespace {
 
-// Each column of the table {0}, with the type that lies under its domains.
+// Each column of the table {0}, with the base type of its domains.
 constexpr std::string_view kBaseTypes = R"(
 WITH RECURSIVE chain (number, type, is_lax) AS (
   SELECT attnum, atttypid, false FROM pg_attribute WHERE attrelid = {0} AND attnum > 0 AND NOT attisdropped
@@ -33,7 +33,8 @@ SELECT quote_ident(attname), format_type(atttypid, atttypmod), type = 'oid'::reg
   LATERAL (SELECT CASE WHEN type < 16384 OR typtype IN ('b', 'e') AND NOT EXISTS (
     SELECT FROM pg_type e WHERE e.oid = columns.typelem AND e.typtype NOT IN ('b', 'e')) THEN type ELSE 'text'::regtype::oid END) l (landed))";
 
-// Even to read a bound may run the owner's code. With constraint exclusion, the planner would take it for granted.
+// Even reading a bound may run the owner's code. With constraint exclusion, the planner would assume that the bound
+// holds.
 constexpr std::string_view kOutOfBounds = "MT001";
 constexpr std::string_view kBoundCheck = R"(
 CREATE FUNCTION pg_temp.require_bound(part regclass, name text) RETURNS void LANGUAGE plpgsql SET constraint_exclusion = off AS $$
@@ -41,7 +42,7 @@ DECLARE bound pg_catalog.text := pg_catalog.pg_get_partition_constraintdef(part:
 BEGIN
   IF bound IS NULL THEN RETURN; END IF;
   EXECUTE pg_catalog.format('SELECT EXISTS (SELECT FROM ONLY %s WHERE NOT (%s))', part, bound) INTO is_outside;
-  IF is_outside THEN RAISE 'rows of % belong into another partition today', name USING ERRCODE = '{}'; END IF;
+  IF is_outside THEN RAISE 'rows of % now belong in another partition', name USING ERRCODE = '{}'; END IF;
 END$$;
 GRANT EXECUTE ON FUNCTION pg_temp.require_bound(regclass, text) TO PUBLIC)";
 
@@ -79,10 +80,10 @@ void require_bounds(Session& living, Sandbox& sandbox, const Original& original,
     sandbox.run(joined(statements, ";"));
   } catch (const QueryFailed& failure) {
     if (failure.sqlstate != kOutOfBounds) throw;
-    throw Failure(fmt::format(
-        "{}: a type, collation or function of the partition key is not what it was. Restore each partition by its own "
-        "name, and insert their rows into a new table",
-        failure.what()));
+    throw Failure(
+        fmt::format("{}: a type, collation or function in the partition key has changed. Restore each partition by its "
+                    "own name, and insert their rows into a new table",
+                    failure.what()));
   }
   living.ask("DROP FUNCTION pg_temp.require_bound(regclass, text)");
 }

@@ -14,14 +14,14 @@ Words parts_of_name(Session& session, const std::string& typed) {
     return session.ask_column(fmt::format("SELECT unnest(parse_ident({}))::name", sql_literal(typed)));
   } catch (const QueryFailed& failure) {
     if (failure.sqlstate != kInvalidParameter) throw;
-    throw Failure(fmt::format(R"({} is no name as SQL writes it, such as orders or shop."Open orders")", typed));
+    throw Failure(fmt::format(R"({} is not a valid SQL name, such as orders or shop."Open orders")", typed));
   }
 }
 
 TableName read_name(const Login& login, const WantedTable& wanted) {
   Session session(login);
   Words parts = parts_of_name(session, wanted.table);
-  if (parts.size() > 3) throw Failure(wanted.table + " has too many parts: write [[DATABASE.]SCHEMA.]TABLE");
+  if (parts.size() > 3) throw Failure(wanted.table + " has too many dotted names. Use [[DATABASE.]SCHEMA.]TABLE");
   parts.insert(parts.begin(), 3 - parts.size(), "");
   if (!parts[0].empty() && !wanted.database.empty() && parts[0] != wanted.database)
     throw Failure(fmt::format("{} is not in the database {}", wanted.table, wanted.database));
@@ -39,7 +39,7 @@ void in_each_database(const Login& any, const LoginTo& login_to, const TableName
     try {
       look(session, database);
     } catch (const QueryFailed& failure) {
-      // No table has a name that the database's encoding cannot write.
+      // No table can have a name that the database's encoding cannot represent.
       if (failure.sqlstate != kUntranslatable) throw;
     }
   }

@@ -10,7 +10,7 @@
 namespace matriarch::operations::one_table {
 namespace {
 
-// An invalid index is no part, as for pg_dump.
+// An invalid index is skipped, as in pg_dump.
 constexpr std::string_view kParts = R"(
 WITH tables AS ({})
 SELECT c.oid, relkind, relname, quote_ident(nspname), c.oid::regclass, 'matriarch_restore_' || n.oid, quote_ident(relname), relpersistence = 'u'
@@ -20,7 +20,8 @@ WHERE c.oid IN (TABLE tables)
   OR relkind = 'S' AND c.oid IN (SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND refclassid = classid
     AND deptype IN ('a', 'i') AND refobjid IN (TABLE tables)))";
 
-// Each with its catalog and OID. A partition's copy of its parent's has no statement.
+// The foreign keys, triggers, rules and extended statistics, each with its catalog and OID. One that a partition
+// inherits from its parent has no statement.
 constexpr std::string_view kTies = R"(
 SELECT tableoid, oid, CASE conparentid WHEN 0 THEN
     format('ALTER TABLE %s ADD CONSTRAINT %I %s;', conrelid::regclass, conname, pg_get_constraintdef(oid)) END
@@ -39,7 +40,7 @@ UNION SELECT 'the foreign partition ' || inhrelid::regclass FROM pg_inherits JOI
 
 constexpr std::string_view kLeavesTree = "(inhrelid = ANY ({0})) <> (inhparent = ANY ({0}))";
 
-// A partition that comes back alone must not be attached to the living parent.
+// A partition that is restored alone must not be attached to the live parent.
 constexpr std::string_view kDetach = R"(
 WITH cut AS (DELETE FROM pg_inherits WHERE {} RETURNING inhrelid),
   attributes AS (UPDATE pg_attribute SET attislocal = true, attinhcount = 0,
@@ -48,7 +49,7 @@ WITH cut AS (DELETE FROM pg_inherits WHERE {} RETURNING inhrelid),
   constraints AS (UPDATE pg_constraint SET conislocal = true, coninhcount = 0, conparentid = 0 WHERE conrelid IN (TABLE cut))
 UPDATE pg_class SET relispartition = false, relpartbound = NULL WHERE oid IN (TABLE cut))";
 
-// What kDetach and forget_tablespaces() change, and the way back.
+// Saves what kDetach and forget_tablespaces() change, so that kUndo can restore it.
 constexpr std::string_view kRemember = R"(
 CREATE TEMPORARY TABLE ties AS SELECT * FROM pg_inherits WHERE {};
 CREATE TEMPORARY TABLE attributes AS SELECT attrelid, attnum, attislocal, attinhcount, attidentity FROM pg_attribute
@@ -83,11 +84,11 @@ Original read_parts(Session& copy, Oid table) {
     if (part.kind == Part::Kind::kTable && part.is_unlogged) unlogged.push_back(part.there);
     has_logged_rows = has_logged_rows || (part.kind == Part::Kind::kTable && !part.is_unlogged);
   }
-  if (!original.parts.contains(table)) throw Failure("the restored copy has no such table");
+  if (!original.parts.contains(table)) throw Failure("the table does not exist in the temporary instance");
   if (!unlogged.empty() && !has_logged_rows)
-    throw Failure("it was unlogged, and no backup has the rows of such a table");
+    throw Failure("the table was unlogged, and backups do not contain the rows of unlogged tables");
   if (!unlogged.empty())
-    original.warnings.push_back("these partitions are empty, for they were unlogged: " + joined(unlogged, ", "));
+    original.warnings.push_back("these partitions are empty, because they were unlogged: " + joined(unlogged, ", "));
   for (const Words& row : copy.ask(fmt::format(R"(
 SELECT attrelid, quote_ident(attname) FROM pg_attribute
 WHERE attrelid IN ({}) AND attnum > 0 AND NOT attisdropped AND attgenerated <> 'v' ORDER BY attnum)",
@@ -97,8 +98,8 @@ WHERE attrelid IN ({}) AND attnum > 0 AND NOT attisdropped AND attgenerated <> '
   return original;
 }
 
-// Returns them as pg_restore's list has them: "CATALOG OID". Their comments go, for that list does not tell whose each
-// is.
+// Returns the objects of kTies as pg_restore's list shows them: "CATALOG OID". Their comments are deleted, because that
+// list does not tell which object a comment belongs to.
 std::set<std::string> note_ties(Session& copy, const std::string& parts, Original& original) {
   const std::string query = fmt::format(kTies, parts);
   std::set<std::string> ties;
@@ -134,7 +135,7 @@ Words constraints_in(const std::string& list) {
   return constraints;
 }
 
-// Newer releases enclose the script in two commands for psql. Their key is random, so no text of the dump has it.
+// Newer releases enclose the script in two psql commands. Their key is random, so no text in the dump contains it.
 std::string without_psql_commands(std::string script) {
   constexpr std::string_view kBegin = "\n\\restrict ";
   const std::size_t begin = script.find(kBegin);
@@ -149,7 +150,7 @@ void dump_staged(const PrivateServer& server, const std::string& database, const
                  Original& original) {
   const Scratch scratch;
   const fs::path dump = scratch.path() / "dump", list = scratch.path() / "list";
-  // As a variable, a database's name is not taken for a connection string.
+  // In an environment variable, a database's name cannot be mistaken for a connection string.
   run({server.bin_dir / "pg_dump", "--host=" + server.home.string(), "--port=5432", "--username=" + server.user,
        "--no-password", "--format=custom", "--schema-only", "--no-publications", "--no-subscriptions",
        "--table=matriarch_restore_*.*", "--file=" + dump.string()},
@@ -183,14 +184,15 @@ bool is_moved(const Share& share) {
   return share.former != 0 && share.is_default;
 }
 
-// pg_dump names no tablespace that has no row, and the server finds the files without one.
+// pg_dump omits a tablespace that has no row in pg_tablespace, and the server finds the files without that row.
 void forget_tablespaces(Session& copy, Original& original) {
   for (const Share& share : original.shares) {
     if (!is_moved(share)) continue;
     copy.ask(fmt::format("DELETE FROM pg_tablespace WHERE oid = {}", share.former));
     if (share.is_gone)
-      original.warnings.push_back(
-          fmt::format("the tablespace {} is gone, and what it had lies in the database's default one", share.name));
+      original.warnings.push_back(fmt::format(
+          "tablespace {} no longer exists, so its objects were restored into the database's default tablespace",
+          share.name));
   }
 }
 
@@ -214,7 +216,8 @@ Original read_original(const PrivateServer& server, const std::string& database,
   const std::set<std::string> ties = note_ties(copy, parts, original);
   for (const std::string& parent : copy.ask_column(fmt::format(
            "SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid IN ({}) AND {}", tree_of(table), leaves_tree)))
-    original.warnings.push_back(fmt::format("it was a part of {}, and is a table of its own now", parent));
+    original.warnings.push_back(
+        fmt::format("the table was a partition or child of {}, and was restored as a standalone table", parent));
   const bool is_changed = !copy.ask("SELECT FROM pg_inherits WHERE " + leaves_tree).empty() ||
                           std::ranges::any_of(original.shares, is_moved);
   if (is_changed) {

@@ -34,7 +34,8 @@ fs::path directory_of_tablespace(const Node& node, std::uint32_t tablespace) {
   return tablespace == kPgDefault ? node.data() : real_path(node.data() / "pg_tblspc" / std::to_string(tablespace));
 }
 
-// Every member gets the table, and as much again in its WAL. Where it is built, its rows are there twice for a while.
+// Every member needs the table's size, and as much again for WAL. The member that builds the table holds its rows twice
+// for a while.
 FullDisks look_for_room(const Node& node, const RoomForTable& table) {
   std::vector<std::pair<fs::path, std::uint64_t>> disks;
   const auto add = [&](const fs::path& place, std::uint64_t bytes) {

@@ -1,4 +1,4 @@
-// Where a table that comes back is put, and whether a member has room for it there.
+// Where a restored table is placed, and whether a member has enough disk space for it there.
 #pragma once
 
 #include "operations/model/table_steps.hpp"
@@ -6,17 +6,17 @@
 
 namespace matriarch::operations::one_table {
 
-// The parts of a table that were in one tablespace. They return to the one that has its name today.
+// The parts of a table that were in one tablespace. They are restored into the tablespace that now has that name.
 struct Share : BytesInTablespace {
-  std::uint32_t former = 0;  // the OID in the copy; 0: it was the database's default
-  std::string name = {};     // as SQL writes it
+  std::uint32_t former = 0;  // the OID in the temporary instance; 0: the database's default
+  std::string name = {};     // quoted for SQL
   bool is_gone = false;
-  bool is_default = false;  // they come into the default tablespace that the database has today
+  bool is_default = false;  // the parts go into the database's current default tablespace
 };
 
-// The largest first. `database` may be missing in the living cluster.
+// Largest first. `database` may be missing in the live cluster.
 std::vector<Share> shares_of(const Login& copy, const Login& living, const std::string& database, std::uint32_t table);
-// What lies on one disk is added up.
+// Adds up the sizes of everything that is on the same disk.
 FullDisks look_for_room(const Node& node, const RoomForTable& table);
 fs::path directory_of_tablespace(const Node& node, std::uint32_t tablespace);
 

@@ -1,11 +1,11 @@
-// The publications that take in a new table by themselves: those for all tables, or for all of a schema.
+// The publications that include a new table automatically: FOR ALL TABLES and FOR TABLES IN SCHEMA.
 #pragma once
 
 #include "operations/steps/session.hpp"
 
 namespace matriarch::operations::one_table {
 
-// In the session's database, as SQL writes them. `schemas` is a condition on pg_namespace.
+// Those of the session's database, quoted for SQL. `schemas` is a condition on pg_namespace.
 inline Words wide_publications(Session& session, const std::string& schemas) {
   std::string condition = "puballtables";
   if (session.connection().server_version() >= 150000)

@@ -7,7 +7,7 @@
 namespace matriarch::operations::one_table {
 namespace {
 
-// `lists` is a query for objects, columns and their ACLs. Who has granted a privilege is not kept.
+// `lists` is a query for objects, columns and their ACLs. The grantor is not kept.
 Grants grants_in(Session& session, const std::string& lists) {
   Grants grants;
   for (const Words& row : session.ask(fmt::format(R"(
@@ -26,7 +26,7 @@ UNION ALL SELECT attrelid, attname, attacl FROM pg_attribute WHERE attrelid = AN
                                         relations));
 }
 
-// The object is 0, so that those of two servers can be compared.
+// The object is 0, so that the grants of two servers can be compared.
 Grants grants_on_schema(Session& session, const std::string& schema) {
   return grants_in(session, fmt::format("SELECT 0, NULL::name, coalesce(nspacl, acldefault('n', nspowner)) "
                                         "FROM pg_namespace WHERE oid = to_regnamespace({})",
@@ -41,11 +41,11 @@ std::map<Oid, std::string> by_relation(Session& session, std::string_view value,
   return values;
 }
 
-// What guards a table beside its grants. A copy has the same OIDs as the living cluster.
+// What protects a table in addition to its grants. The temporary instance has the same OIDs as the live cluster.
 constexpr std::string_view kGuards = R"(ROW(relnamespace, relrowsecurity, relforcerowsecurity, ARRAY(
   SELECT ROW(polcmd, polpermissive, polroles, polqual::text, polwithcheck::text)::text FROM pg_policy WHERE polrelid = c.oid ORDER BY polname)))";
 
-// Without those to roles that are gone.
+// Omits the grants to dropped roles.
 Grants as_named_today(const Grants& grants, const Texts& roles) {
   Grants named;
   for (Grant grant : grants) {
@@ -56,7 +56,7 @@ Grants as_named_today(const Grants& grants, const Texts& roles) {
   return named;
 }
 
-// Takes away the grants that `go`, but not an owner's, and says why.
+// Removes the grants for which `goes` is true, except the owner's, and adds a warning with the reason.
 void withhold(Rights& rights, std::string_view why, const std::function<bool(const Grant&)>& goes) {
   std::set<std::string> roles;
   std::erase_if(rights.grants, [&](const Grant& grant) {
@@ -64,7 +64,8 @@ void withhold(Rights& rights, std::string_view why, const std::function<bool(con
     roles.insert(grant.grantee);
     return true;
   });
-  if (!roles.empty()) rights.warnings.push_back(fmt::format("grants to {} are left out: {}", joined(roles, ", "), why));
+  if (!roles.empty())
+    rights.warnings.push_back(fmt::format("grants to {} were not restored, because {}", joined(roles, ", "), why));
 }
 
 bool is_covered_by(const Grants& grants, const Grant& wanted) {
@@ -75,8 +76,8 @@ bool is_covered_by(const Grants& grants, const Grant& wanted) {
   return has_for(wanted.column) || has_for("");
 }
 
-// The relation that stands for each part today: the part itself, or else one that has taken its name. In a database
-// that was made anew, the same OIDs mean other things.
+// The relation that now stands for each part: the part itself, or else one that has taken its name. In a recreated
+// database, the same OIDs mean other objects.
 std::map<Oid, Oid> successors_of(Session& copy, Session& living, const Original& original) {
   const std::string database = "SELECT oid FROM pg_database WHERE datname = current_database()";
   const bool is_same_database = copy.ask_one(database) == living.ask_one(database);
@@ -92,7 +93,7 @@ std::map<Oid, Oid> successors_of(Session& copy, Session& living, const Original&
   return successors;
 }
 
-// A namesake's owner gets nothing: anybody who may create tables could have made it.
+// The owner of a table that only has the same name gets nothing: any role that may create tables could have created it.
 void narrow_to_living_table(Session& copy, Session& living, const Original& original, Rights& rights) {
   const std::map<Oid, Oid> successors = successors_of(copy, living, original);
   const std::string relations = oid_array(successors | std::views::values);
@@ -100,7 +101,7 @@ void narrow_to_living_table(Session& copy, Session& living, const Original& orig
   for (const auto& [oid, owner] : by_relation(living, "relowner::regrole", relations)) {
     if (successors.contains(oid) && successors.at(oid) == oid) rights.owners[oid] = owner;
   }
-  withhold(rights, "the living table does not have them", [&](Grant grant) {
+  withhold(rights, "the live table does not have them", [&](Grant grant) {
     if (!successors.contains(grant.object)) return false;
     grant.object = successors.at(grant.object);
     return !is_covered_by(today, grant);
@@ -109,10 +110,11 @@ void narrow_to_living_table(Session& copy, Session& living, const Original& orig
              guards_today = by_relation(living, kGuards, relations);
   const auto is_as_then = [&](const auto& one) { return guards_then.at(one.first) == guards_today.at(one.second); };
   if (!std::ranges::all_of(successors, is_as_then))
-    withhold(rights, "the living table has another row security or schema", [](const Grant&) { return true; });
+    withhold(rights, "the live table has different row-level security, or is in a different schema",
+             [](const Grant&) { return true; });
 }
 
-// A grant on a table was of no use to a role that could not enter its schema.
+// A grant on a table was of no use to a role without USAGE on its schema.
 void narrow_to_former_schema(Session& copy, Session& living, const std::string& schema, const Original& original,
                              const Texts& roles, Rights& rights) {
   const Grants then = as_named_today(grants_on_schema(copy, schema), roles);
@@ -127,23 +129,24 @@ UNION ALL SELECT 'PUBLIC' WHERE has_schema_privilege('public', {0}::regnamespace
                                                              sql_literal(schema)))) {
     if (roles.contains(role)) admitted.push_back(roles.at(role));
   }
-  withhold(rights, fmt::format("the schema {} admits more roles than it did", schema), [&](const Grant& grant) {
-    return original.parts.at(grant.object).schema == schema && !has(admitted, grant.grantee);
-  });
+  withhold(rights, fmt::format("more roles can use schema {} now than at the recovery target", schema),
+           [&](const Grant& grant) {
+             return original.parts.at(grant.object).schema == schema && !has(admitted, grant.grantee);
+           });
 }
 
-// The statements that make the policies know roles only by their names.
+// The statements that create the policies refer to roles only by name.
 void narrow_to_roles_of_policies(Session& copy, const std::string& relations, const Texts& roles, Rights& rights) {
   for (const std::string& role : copy.ask_column(fmt::format(
            "SELECT role::regrole FROM pg_policy, unnest(polroles) role WHERE polrelid = ANY ({}) AND role <> 0",
            relations))) {
     if (!roles.contains(role) || roles.at(role) != role)
-      withhold(rights, fmt::format("a policy names {}, which is another role today", role),
+      withhold(rights, fmt::format("a policy refers to role {}, which has since been dropped or renamed", role),
                [](const Grant&) { return true; });
   }
 }
 
-// The owners and grants of the copy, for the roles that are still there.
+// The owners and grants in the temporary instance, for the roles that still exist.
 Rights former_rights(Session& copy, Session& living, const std::string& relations, const Texts& roles) {
   const Grants grants = grants_on(copy, relations);
   Rights rights{by_relation(copy, "relowner::regrole", relations), {}, as_named_today(grants, roles), {}};
@@ -158,8 +161,9 @@ Rights former_rights(Session& copy, Session& living, const std::string& relation
     owner = roles.contains(owner) ? roles.at(owner) : superuser;
   }
   if (!gone.empty())
-    rights.warnings.push_back(fmt::format(
-        "these roles have been dropped since, and a new one of the same name gets nothing: {}", joined(gone, ", ")));
+    rights.warnings.push_back(
+        fmt::format("these roles have since been dropped, and a new role of the same name gets no privileges: {}",
+                    joined(gone, ", ")));
   return rights;
 }
 
@@ -172,10 +176,10 @@ void hand_over(Session& copy, const std::string& relations, const Original& orig
     rights.grants.insert(std::move(grant));
   }
   if (const std::string& owner = rights.owners.at(original.root); owner != rights.former_owners.at(original.root))
-    rights.warnings.push_back(fmt::format("it belonged to {}, and belongs to {} now", owners.at(original.root), owner));
+    rights.warnings.push_back(fmt::format("the table's owner was {}, and is now {}", owners.at(original.root), owner));
 }
 
-// `objects` has the words by which GRANT knows each, as in "TABLE public.orders".
+// `objects` holds each object's name as GRANT needs it, such as "TABLE public.orders".
 void replace_grants(Session& living, const std::map<Oid, std::string>& objects, const Grants& present,
                     const Grants& wanted) {
   if (present == wanted) return;
@@ -222,7 +226,7 @@ void give_rights(Session& living, const Rights& rights, const std::map<Oid, Oid>
   std::map<Oid, std::string> owners;
   for (const auto& [former, owner] : rights.owners) {
     owners[made.at(former)] = owner;
-    // A sequence goes with its table.
+    // A sequence changes its owner together with its table.
     if (const std::string& table = tables.at(made.at(former)); !table.empty())
       living.ask(fmt::format("ALTER TABLE {} OWNER TO {}", table, owner));
   }
@@ -236,7 +240,9 @@ void give_rights(Session& living, const Rights& rights, const std::map<Oid, Oid>
   if (by_relation(living, "relowner::regrole", relations) != owners ||
       !std::ranges::all_of(given, std::bind_front(is_covered_by, std::cref(wanted))) ||
       !std::ranges::all_of(wanted, std::bind_front(is_covered_by, std::cref(given))))
-    throw Failure("it has not got exactly the rights of the original: does an event trigger change them?");
+    throw Failure(
+        "the restored table did not get exactly the privileges of the original. Check whether an event trigger changes "
+        "them");
 }
 
 void give_rights_on_large_object(Session& copy, Session& living, const Texts& roles, Oid object) {

@@ -44,8 +44,8 @@ std::vector<DatabaseToday> describe_databases(const Node& node, const TableSearc
                      databases.push_back(describe_database(session, database, name));
                    });
   if (databases.empty())
-    throw Failure(fmt::format("there is no database {}. If it was dropped, use `restore --to TIME --beside DIRECTORY`",
-                              name.database));
+    throw Failure(fmt::format(
+        "database {} does not exist. If it was dropped, use `restore --to TIME --beside DIRECTORY`", name.database));
   return databases;
 }
 
@@ -61,7 +61,7 @@ auto asker_of_catalogs(const Node& node) {
   };
 }
 
-// Returns the name of a file that the archive lacks there, if any.
+// Returns the name of a WAL file in that span that is missing from the archive, if any.
 std::string read_span(const ArchivedLine& wal, const WalDump& dump, const Words& managers, Lsn from, Lsn to,
                       History& history) {
   std::string gap;
@@ -87,8 +87,8 @@ bool has_large_mishap(const Namesake& namesake) {
 
 }  // namespace
 
-// It reads from one backup to the next, the newest first. So it knows every table of that name that there has been
-// since the backup from which the recovery will begin.
+// Reads the WAL from one backup to the next, newest first. It therefore knows every table of that name that has existed
+// since the backup from which the recovery will start.
 Namesakes search_table(const Node& node, const TableSearch& search) {
   std::vector<DatabaseToday> databases = describe_databases(node, search);
   const bool one_lives = std::ranges::any_of(databases, [](const DatabaseToday& one) { return !one.tables.empty(); });
@@ -98,10 +98,10 @@ Namesakes search_table(const Node& node, const TableSearch& search) {
   Archive archive{.contents = tool->contents(search.primary.system_id)};
   archive.contents.segment_size = search.primary.segment_size;
   const ArchivedLine wal(archive, tool->line(archive.contents, {search.primary.timeline}));
-  // At the beginning of a file, the position is behind its header.
+  // At the beginning of a file, the position is just past the file's header.
   constexpr std::uint64_t kHeaderOfFile = 40;
   if (wal.end().value + kHeaderOfFile < search.primary.position.value)
-    throw Failure("the newest WAL is neither in the archive nor in pg_wal: repeat the command");
+    throw Failure("the newest WAL is neither in the archive nor in pg_wal. Repeat the command");
   const WalDump dump = dump_of_archive(node, *tool, archive.contents);
   History history(std::move(databases), {dump.record, asker_of_catalogs(node)});
   const auto since = model::parse_timestamp(search.since);
@@ -116,7 +116,7 @@ Namesakes search_table(const Node& node, const TableSearch& search) {
     found.searched_since = model::format_timestamp(backup.ended, {}, ' ');
     if (since ? backup.ended <= *since : std::ranges::any_of(found.all, has_large_mishap)) break;
   }
-  if (found.searched_since.empty()) throw Failure("the repository has no sound backup: see `backup list`");
+  if (found.searched_since.empty()) throw Failure("the repository has no valid backup. See `backup list`");
   return found;
 }
 

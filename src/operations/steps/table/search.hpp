@@ -6,7 +6,7 @@
 
 namespace matriarch::operations::one_table {
 
-// Throws Failure if the WAL ends before `search.primary`, for the newest mishap may be in what is missing.
+// Throws Failure if the WAL ends before `search.primary`, because the latest incident may be in the missing part.
 Namesakes search_table(const Node& node, const TableSearch& search);
 
 }  // namespace matriarch::operations::one_table

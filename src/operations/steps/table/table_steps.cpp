@@ -1,4 +1,5 @@
-// One table back: the search for its moment, a copy of the cluster at that moment, and the table out of that copy.
+// Restoring one table: finding the recovery target, recovering a temporary instance to that target, and copying the
+// table out of it.
 #include "operations/model/table_steps.hpp"
 
 #include "model/shell_word.hpp"
@@ -16,13 +17,13 @@ namespace matriarch::operations {
 namespace one_table {
 namespace {
 
-// A failed attempt leaves the copy, and the next need not fetch it again.
+// A failed attempt keeps the temporary instance, so that the next attempt need not fetch it again.
 struct CopyNote {
   std::string end, superuser;
 };
 BOOST_DESCRIBE_STRUCT(CopyNote, (), (end, superuser))
 
-// Only this command makes a directory of that name, so one that is left there may be replaced.
+// Only this command creates a directory of that name, so a leftover one may be replaced.
 Aim aim_at_copy(const Node& node, const TableOrder& order) {
   Aim aim = order.aim;
   aim.directory = aim.directory.empty() ? node.data() += ".table" : real_path(aim.directory) / "matriarch.table";
@@ -57,7 +58,8 @@ PrivateServer run_copy(const Node& node, const Aim& aim) {
   }
   if (is_beside_directory(aim.directory)) remove_beside(node, aim);
   const fs::path parent = fs::path(aim.directory).parent_path();
-  if (!fs::is_directory(parent)) throw Failure(parent.string() + " is no directory: make it, for PostgreSQL's user");
+  if (!fs::is_directory(parent))
+    throw Failure(parent.string() + " is not a directory. Create it, owned by PostgreSQL's user");
   recovery.room_for_others = room_for_member(parent);
   const PrivateServer server = recover_into(node, recovery, aim.directory);
   note_whole_copy(server, aim);
@@ -70,14 +72,14 @@ bool is_primary(const Node& node) {
 }
 
 void require_primary(const Node& node) {
-  if (!is_primary(node)) throw Failure("its server takes no writes");
+  if (!is_primary(node)) throw Failure("PostgreSQL is not running as a primary on this member");
 }
 
 void note_event(const std::string& kind, const char* detail, const std::string& text) {
   tell_event(kind, {{"operation", "restore --table"}, {detail, model::on_one_line(text)}});
 }
 
-// Only finished files are read, and only a later commit shows that they have all up to a time.
+// Only completed WAL files are read, and only a later commit proves that they contain everything up to a given time.
 void finish_wal_file(const Node& node) {
   ask(node.login(), "SET synchronous_commit = local; SELECT txid_current()");
   ask(node.login(), "SELECT pg_switch_wal()");
@@ -91,7 +93,7 @@ TablePlan plan_table(const Node& node, const TableOrder& order) {
   in_each_database(
       node.login(), std::bind_front(&Node::login, &node), name, [&](Session& session, const std::string& database) {
         for (const std::string& one : wide_publications(session, sql_literal(name.schema) + " IN ('', nspname)"))
-          plan.publications.push_back(fmt::format("{} of {}", one, database));
+          plan.publications.push_back(fmt::format("{} in database {}", one, database));
       });
   return plan;
 }
@@ -101,7 +103,7 @@ RestoredCopy restore_copy(const Node& node, const TableOrder& order) {
   require_primary(node);
   const TableName name = read_name(node.login(), order);
   const Aim aim = aim_at_copy(node, order);
-  note_event("operation_step", "what", fmt::format("it restores a copy of the cluster in {}", aim.directory));
+  note_event("operation_step", "what", fmt::format("restoring a temporary instance in {}", aim.directory));
   const PrivateServer server = run_copy(node, aim);
   RestoredCopy copy{server.psql_command(), {}};
   in_each_database(server.login(), std::bind_front(&PrivateServer::login, &server), name,
@@ -115,7 +117,8 @@ RestoredCopy restore_copy(const Node& node, const TableOrder& order) {
   return copy;
 }
 
-// The commit has waited only for synchronous standbys. Returns those that lack it, and have not moved for some time.
+// The commit has waited only for synchronous standbys. Returns the standbys that lack it and have made no progress for
+// some time.
 Words await_standbys(const Node& node, const Words& standbys) {
   Session primary(node.login());
   const std::string committed = primary.ask_one("SELECT pg_current_wal_flush_lsn()");
@@ -132,12 +135,13 @@ Words await_standbys(const Node& node, const Words& standbys) {
       positions[row[0]] = row[1];
       wait.renew();
     }
-    if (!lacking.empty()) wait.tell("waiting until it has reached " + joined(lacking, ", "));
+    if (!lacking.empty()) wait.tell("waiting for the table to be replicated to " + joined(lacking, ", "));
   }
   return lacking;
 }
 
-// A column of any type may name a large object, so the copy stays while it has one that the living database has not.
+// A column of any type may refer to a large object. So the temporary instance is kept if it has a large object that is
+// missing or different in the live database.
 std::string why_copy_is_needed(const Node& node, const PrivateServer& server, const std::string& database) {
   UnlikeObjects unlike;
   const std::string failure = failure_of([&] {
@@ -147,8 +151,8 @@ std::string why_copy_is_needed(const Node& node, const PrivateServer& server, co
   if (!failure.empty()) return "the large objects could not be compared: " + failure;
   if (unlike.missing + unlike.changed == 0) return {};
   return fmt::format(
-      "of the large objects that the database had, {} are still missing and {} have another content today. If the "
-      "rows name some of them, fetch those from the copy with \\lo_export",
+      "of the database's large objects at the recovery target, {} are still missing and {} now have different content. "
+      "If the restored rows refer to any of them, export those from the temporary instance with \\lo_export",
       unlike.missing, unlike.changed);
 }
 
@@ -157,11 +161,11 @@ RestoredTable bring_table_back(const Node& node, const TableOrder& order) {
   require_primary(node);
   const Aim aim = aim_at_copy(node, order);
   const auto server = finished_copy(node, aim);
-  if (!server) throw Failure("the restored copy is gone, or another command has replaced it");
-  // The end of an interrupted command may have come between the steps of this one.
+  if (!server) throw Failure("the temporary instance was removed, or replaced by another command");
+  // The cleanup of an interrupted command may have stopped the server between the steps of this command.
   if (!server_runs(server->bin_dir, server->data)) run_copy(node, aim);
   if (!has(node.databases(), order.database))
-    throw Failure(fmt::format("there is no database {} any more: create it, and repeat this", order.database));
+    throw Failure(fmt::format("database {} no longer exists. Create it, and repeat the command", order.database));
   const Original original = read_original(
       *server, order.database, order.oid,
       shares_of(server->login(order.database), node.login(), order.database, order.oid), [&](bool is_whole) {
@@ -173,15 +177,16 @@ RestoredTable bring_table_back(const Node& node, const TableOrder& order) {
   RestoredTable restored = transfer(node, *server, original, order);
   note_event(
       "operation_ended", "outcome",
-      fmt::format("{} is back in the database {}, with {} rows", restored.name, restored.database, restored.rows));
+      fmt::format("{} was restored in database {}, with {} rows", restored.name, restored.database, restored.rows));
   if (const Words lacking = await_standbys(node, order.standbys); !lacking.empty())
     restored.warnings.push_back(fmt::format(
-        "it has not reached {} yet. If one that lacks it takes over, repeat the command", joined(lacking, ", ")));
+        "the table has not been replicated to {} yet. If a standby that lacks it is promoted, repeat the command",
+        joined(lacking, ", ")));
   if (const std::string why = why_copy_is_needed(node, *server, order.database); !why.empty()) {
     restored.warnings.push_back(why);
     restored.warnings.push_back(fmt::format(
-        "the copy stays on {0} until the next `restore --table`, or `restore --beside {1} --member {0} --remove`. "
-        "PostgreSQL's user reaches it there with `{2}`",
+        "the temporary instance stays on {0} until the next `restore --table`, or until you run `restore --beside {1} "
+        "--member {0} --remove`. To connect to it, run `{2}` on that host as PostgreSQL's user",
         model::quoted_shell_word(node.settings.name.text), model::quoted_shell_word(aim.directory),
         server->psql_command()));
     return restored;
@@ -193,14 +198,14 @@ RestoredTable bring_table_back(const Node& node, const TableOrder& order) {
   return restored;
 }
 
-// Removes the copy unless it `may_stay`, and tells the journal. REQUIRES: the lock.
+// Removes the temporary instance unless `may_stay` is set, and records an event. REQUIRES: the lock.
 bool leave_copy(const Node& node, const Aim& aim, bool may_stay, std::string_view why) {
   if (!may_stay && is_beside_directory(aim.directory)) remove_beside(node, aim);
   std::error_code is_not_empty;
   fs::remove(aim.directory, is_not_empty);
   const bool stays = is_beside_directory(aim.directory);
   note_event("operation_failed", "outcome",
-             stays ? fmt::format("{}; its copy of the cluster stays in {}", why, aim.directory) : std::string(why));
+             stays ? fmt::format("{}; the temporary instance is kept in {}", why, aim.directory) : std::string(why));
   return stays;
 }
 
@@ -208,11 +213,11 @@ CopyLeft give_table_up(const Node& node, const TableOrder& order) {
   const system::Fd lock = node.lock("table");
   const bool leads = is_primary(node);
   return {leads,
-          leave_copy(node, aim_at_copy(node, order), leads, leads ? "it has failed" : "its primary has stopped")};
+          leave_copy(node, aim_at_copy(node, order), leads, leads ? "the restore failed" : "the primary stopped")};
 }
 
-// Before 14, a server does not notice in the middle of a statement that its client is gone. A commit that waits for a
-// standby is left alone, or others would see what is not confirmed.
+// Before version 14, a server does not notice during a statement that its client is gone. A commit that waits for a
+// standby is left alone, or other sessions would see a commit that was not acknowledged.
 void end_work(const Node& node, const TableOrder& order) {
   const system::Fd lock = node.lock("table");
   const Aim aim = aim_at_copy(node, order);
@@ -222,7 +227,7 @@ void end_work(const Node& node, const TableOrder& order) {
                                   "AND usename = session_user AND wait_event IS DISTINCT FROM 'SyncRep'",
                                   sql_literal(kTransferSession)));
   if (leave_copy(node, aim, leads && fs::exists(fs::path(aim.directory) / kNoteOfWholeCopy),
-                 "its command was interrupted"))
+                 "the command was interrupted"))
     stop_server(node.bin_dir(), fs::path(aim.directory) / "data");
 }
 

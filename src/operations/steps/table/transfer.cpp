@@ -31,7 +31,7 @@ LIMIT 1)";
 // The SQLSTATEs for a function, a table, and a type or the like.
 constexpr std::array<std::string_view, 3> kUnknownNames{"42883", "42P01", "42704"};
 
-// What a new session of the role {0} would have. Ours has set its own, which hides the server's.
+// The search_path that a new session of the role {0} would have. Our session has set its own, which hides the server's.
 constexpr std::string_view kUsualSearchPath = R"(
 SELECT coalesce((SELECT substr(setting, length('search_path=') + 1) FROM pg_db_role_setting, unnest(setconfig) setting
     WHERE starts_with(setting, 'search_path=') AND setrole IN (0, {0}::regrole::oid)
@@ -43,7 +43,7 @@ constexpr std::string_view kRowSecurity =
     "SELECT relrowsecurity, relforcerowsecurity, (SELECT count(*) FROM pg_policy WHERE polrelid = c.oid) "
     "FROM pg_class c WHERE oid = {}";
 
-// The sum does not depend on the order of the rows, and counts each as often as it is there.
+// The sum does not depend on the order of the rows, and counts every duplicate row.
 struct Digest {
   std::uint64_t rows = 0, sum = 0;
   bool operator==(const Digest&) const = default;
@@ -74,14 +74,16 @@ std::string with_path(const std::string& script_of_pg_dump, const std::string& p
 }
 
 std::string advice_for(const std::string& sqlstate) {
-  std::string advice = "Make there what is missing, or drop or change in the copy what fails, and repeat the command";
+  std::string advice =
+      "Create what is missing in the live database, or drop or change the failing object in the temporary instance, "
+      "and repeat the command";
   if (std::ranges::contains(kUnknownNames, sqlstate))
     return advice +
-           ".\nIf a function does not find what is there, run ALTER FUNCTION ... SET search_path in the living "
-           "database. "
-           "What passes the table's whole row to a function has to be dropped in the copy";
+           ".\nIf a function cannot find an object that exists, run ALTER FUNCTION ... SET search_path in the live "
+           "database. A policy or index that passes the table's whole row to a function must be dropped in the "
+           "temporary instance";
   if (sqlstate == "23514")
-    return advice + ".\nIf a domain refuses old values, give the column a plain type in the copy";
+    return advice + ".\nIf a domain rejects old values, change the column to a plain type in the temporary instance";
   return advice;
 }
 
@@ -144,7 +146,7 @@ class Transfer {
                                        fmt::arg("name", sql_literal(name)), fmt::arg("schema", sql_literal(schema))));
   }
 
-  // The session converts nothing, so that no row can fail.
+  // The session does no encoding conversion, so that no row can fail to convert.
   std::string in_encoding_of_database(const std::string& utf8) {
     return living_.ask_one(fmt::format("SELECT convert_from(decode('{:02x}', 'hex'), 'UTF8')",
                                        fmt::join(std::as_bytes(std::span(utf8)), "")));
@@ -154,16 +156,19 @@ class Transfer {
     std::string wanted = root_.name;
     if (!typed.empty()) {
       const Words parts = parts_of_name(living_, in_encoding_of_database(typed));
-      if (parts.size() != 1) throw Failure("--as takes no schema: the table comes back into its own");
+      if (parts.size() != 1)
+        throw Failure("--as does not accept a schema name, because the table is restored into its original schema");
       wanted = parts.front();
     }
     name_ = free_name(wanted, root_.schema, true);
     if (!typed.empty() && name_ != wanted)
-      throw Failure(fmt::format("{} has a {} already, and nothing is overwritten", root_.schema, typed));
+      throw Failure(
+          fmt::format("{1} already exists in schema {0}, and will not be overwritten. Choose another name with --as",
+                      root_.schema, typed));
     is_beside_ = name_ != root_.name;
   }
 
-  // As a replica's session, it fires none of the site's ordinary event triggers.
+  // With session_replication_role = replica, none of the user's ordinary event triggers fires.
   void begin() {
     if (living_.connection().server_version() >= 140000) living_.ask("SET client_connection_check_interval = '1s'");
     living_.ask("BEGIN; SET LOCAL session_replication_role = replica; SET LOCAL search_path = pg_catalog, pg_temp");
@@ -172,11 +177,12 @@ class Transfer {
       living_.ask(fmt::format("CREATE SCHEMA {0}; GRANT ALL ON SCHEMA {0} TO {1}", staging, builder_));
       if (!living_.ask_one(fmt::format("SELECT to_regnamespace({})", sql_literal(schema))).empty()) continue;
       make_schema_again(copy_, living_, schema);
-      result_.warnings.push_back(fmt::format("the schema {} was gone too, and is made again", schema));
+      result_.warnings.push_back(fmt::format("schema {} had been dropped too, and was recreated", schema));
     }
   }
 
-  // Returns those in which the builder may create only for now. What is needed for a while lies with the largest share.
+  // Returns the tablespaces on which the builder was temporarily granted CREATE. Temporary data goes into the
+  // tablespace of the largest share.
   Words lend_tablespaces() {
     Words lent;
     for (const Share& share : original_.shares) {
@@ -200,8 +206,8 @@ class Transfer {
                 .empty();
   }
 
-  // A subscriber stops at rows of a table that it lacks, or that it has already. The rows of an unlogged table are not
-  // decoded, and neither is the rewrite that makes it logged, by which the standbys get them.
+  // A subscriber stops at rows for a table that it lacks, or at rows that it already has. The rows of an unlogged table
+  // are not decoded, and neither is the rewrite by SET LOGGED, which delivers them to the standbys.
   void fill_unseen_by_subscribers(Sandbox& sandbox) {
     const bool is_decoded = would_be_decoded();
     for (const Part& part : tables_with_rows()) {
@@ -222,7 +228,7 @@ class Transfer {
                       joined(landing.columns, ", "), builder_));
     if (living_.ask_column("SELECT atttypid FROM pg_attribute WHERE attrelid = 'pg_temp.landing'::regclass AND attnum "
                            "> 0 ORDER BY attnum") != landing.types)
-      throw Failure("the type of one of its columns has been renamed meanwhile: repeat the command");
+      throw Failure("the type of one of the table's columns was renamed during the restore. Repeat the command");
   }
 
   void fill(Sandbox& sandbox, const Part& part) {
@@ -251,7 +257,7 @@ class Transfer {
     living_.ask("TRUNCATE pg_temp.landing");
   }
 
-  // pg_dump's empty search path is the safer one, so the usual one is only for functions that fail without it.
+  // pg_dump's empty search_path is safer, so the usual one is used only for functions that fail without it.
   void with_least_path(const std::function<void(const std::string& path)>& work) {
     living_.ask("SAVEPOINT without_path");
     try {
@@ -264,7 +270,7 @@ class Transfer {
     living_.ask("RELEASE without_path");
   }
 
-  // ANALYZE runs the indexes' functions as the table's owner by itself, and takes partitions along.
+  // ANALYZE automatically runs index functions as the table's owner, and includes the partitions.
   void build_indexes(Sandbox& sandbox) {
     with_least_path([&](const std::string& path) {
       sandbox.run(with_path(original_.after_rows, path));
@@ -278,7 +284,7 @@ class Transfer {
     for (const auto& [oid, part] : original_.parts) {
       const std::string made = living_.ask_one(fmt::format("SELECT to_regclass({})::oid", sql_literal(part.staged)));
       if (made.empty())
-        throw Failure(fmt::format("pg_dump has left {} out: is it a part of an extension?", part.there));
+        throw Failure(fmt::format("pg_dump omitted {}. Check whether it belongs to an extension", part.there));
       made_[oid] = oid_in(made);
       result_.partitions += part.is_table() && oid != original_.root ? 1 : 0;
       result_.indexes += part.kind == Part::Kind::kIndex ? 1 : 0;
@@ -296,14 +302,16 @@ class Transfer {
       Digest found;
       without_rules(living_, part.staged, [&] { found = digest_of(living_, copy_out(part.staged, part)); });
       if (found != expected)
-        throw Failure(fmt::format("the rows of {} differ from those of the restored copy: it has {}, and {} have come",
-                                  part.there, expected.rows, found.rows));
+        throw Failure(fmt::format(
+            "the restored rows of {} differ from those in the temporary instance, which has {} rows; {} were restored",
+            part.there, expected.rows, found.rows));
       result_.rows += found.rows;
     }
     for (const auto& [oid, part] : original_.parts) {
       if (part.is_table() &&
           copy_.ask(fmt::format(kRowSecurity, oid)) != living_.ask(fmt::format(kRowSecurity, made_.at(oid))))
-        throw Failure(fmt::format("the row security of {} has not come back as it was", part.there));
+        throw Failure(fmt::format("the row-level security settings of {} differ from the original after the restore",
+                                  part.there));
     }
   }
 
@@ -317,7 +325,7 @@ class Transfer {
                                             made_.at(original), sql_literal(name))));
   }
 
-  // DROP SCHEMA fails if the owner's functions have made anything else there.
+  // DROP SCHEMA fails if the owner's functions have created anything else in a staging schema.
   void move_into_place() {
     rename(original_.root, name_);
     for (const auto& [oid, part] : original_.parts) {
@@ -333,7 +341,8 @@ class Transfer {
   void tell_what_is_left_out() {
     result_.left_out = original_.left_out;
     if (!original_.former_users.empty())
-      result_.warnings.push_back("these had it, and are not restored with it: " + joined(original_.former_users, ", "));
+      result_.warnings.push_back("these objects depended on the table, and were not restored: " +
+                                 joined(original_.former_users, ", "));
   }
 
   const Original& original_;
@@ -343,9 +352,9 @@ class Transfer {
   fs::path place_;          // of the largest share
   fs::path default_place_;  // the database's, which has the large objects
   std::string name_, builder_;
-  std::string usual_path_;   // the builder's search_path, on which functions may count
-  Words landing_;            // the columns that it has now
-  bool is_beside_ = false;   // it has another name than the original
+  std::string usual_path_;   // the builder's search_path, on which functions may rely
+  Words landing_;            // the current columns of the landing table
+  bool is_beside_ = false;   // the table gets a different name from the original
   std::map<Oid, Oid> made_;  // by the original's OIDs
 };
 
@@ -357,15 +366,15 @@ RestoredTable transfer(const Node& node, const PrivateServer& server, const Orig
   try {
     return Transfer(node, server, original, order.database).run(order.new_name);
   } catch (const QueryFailed& failure) {
-    // These classes are of data, constraints, names, and what a function raises.
+    // The SQLSTATE classes for data, constraints and names, and for errors that a function raises.
     const bool is_of_table = has({"22", "23", "3F", "42", "P0"}, failure.sqlstate.substr(0, 2));
     why = !is_of_table ? failure.what()
-                       : fmt::format("the living database does not take the table: {}\n{}", failure.what(),
+                       : fmt::format("could not create the table in the live database: {}\n{}", failure.what(),
                                      advice_for(failure.sqlstate));
   } catch (const Failure& failure) {
     why = failure.what();
   }
-  // It stays as it is if the copy does not answer.
+  // The message stays unconverted if the temporary instance does not respond.
   failure_of([&] {
     Session copy(server.login(order.database));
     why = in_utf8(copy, why);

@@ -1,7 +1,7 @@
-// Makes a table of the restored copy in the living cluster, in one transaction.
+// Recreates a table of the temporary instance in the live cluster, in one transaction.
 //
-// It is built in staging schemas, compared, given its rights, and only then moved to its place. Until the commit nobody
-// sees any of that, and no living table is locked against its writers.
+// The table is built in staging schemas, compared, moved into place and given its privileges. Until the commit no other
+// session sees any of this, and no live table is locked against its writers.
 #pragma once
 
 #include "operations/model/table_steps.hpp"
@@ -9,10 +9,10 @@
 
 namespace matriarch::operations::one_table {
 
-// The application_name of its session in the living cluster.
+// The application_name of the transfer's session in the live cluster.
 inline constexpr const char* kTransferSession = "Matriarch restore --table";
 
-// Throws Failure, and then the living cluster is as it was, unless its server has ended during the commit.
+// Throws Failure. The live cluster is then unchanged, unless its server stopped during the commit.
 RestoredTable transfer(const Node& node, const PrivateServer& server, const Original& original,
                        const TableOrder& order);
 
