@@ -12,9 +12,9 @@
 namespace matriarch::poolers {
 namespace {
 
-using namespace postgres;  // its console speaks the same protocol
+using namespace postgres;  // PgBouncer's console speaks PostgreSQL's protocol
 
-// PgBouncer tells nobody that it has read its file again.
+// PgBouncer does not announce that it has reloaded its configuration, so it is polled.
 constexpr model::Milliseconds kBetweenLooksAtRoutes{20}, kBetweenLooksAtPause{250};
 constexpr model::Milliseconds kConsolePatience{2'000};
 
@@ -62,7 +62,7 @@ struct PgBouncers::Console {
       Conninfo to = console_conninfo(settings->pgbouncer, address);
       auto opened = co_await Connection::open(std::move(to), deadline);
       if (!opened && opened.error().what.contains("not allowed"))
-        opened.error().what += fmt::format(" (is {} among its admin_users?)", settings->pgbouncer.username);
+        opened.error().what += fmt::format(" (check that {} is in its admin_users)", settings->pgbouncer.username);
       if (!opened) co_return std::unexpected(opened.error());
       connection = std::move(*opened);
     }
@@ -100,8 +100,8 @@ asio::awaitable<void> PgBouncers::await_release() {
     in_time = co_await released_.wait_beyond(released_.count(), deadline);
 }
 
-// A PAUSE that is not answered in time holds new transactions all the same. Only those still running at the stop fail.
-// Sessions are not waited for: they end with the server, and their clients wait when they come again.
+// A PAUSE that is not answered in time still holds new transactions. Only transactions that are still running when the
+// server stops fail. Sessions are not waited for: they end with the server, and their clients wait when they reconnect.
 asio::awaitable<void> PgBouncers::hold(Console console, std::shared_ptr<Event> held) {
   const auto began = std::chrono::steady_clock::now();
   const Deadline deadline = began + console.settings->pgbouncer.pause_timeout;
@@ -114,30 +114,32 @@ asio::awaitable<void> PgBouncers::hold(Console console, std::shared_ptr<Event> h
   held->notify_all();
   const auto complain = [&](const std::string& what) { report_pooler(journal_, console.name(), what); };
   if (!databases || (!paused && !paused.error().connection_lost))
-    co_return complain("the change goes on without a PAUSE: " + paused.error().what);
+    co_return complain("continuing without PAUSE: " + paused.error().what);
   if (!paused && !has_sessions)
-    complain("transactions that outlast matriarch.pgbouncer.pause_timeout fail: " + paused.error().what);
+    complain("transactions that take longer than matriarch.pgbouncer.pause_timeout will fail: " + paused.error().what);
 
   auto routed_here = databases_at(*databases, console.settings->postgresql.connect_address);
   const bool is_routed = co_await await_new_route(console, std::move(routed_here));
   if (!is_routed)
-    complain("it leads to no new primary within matriarch.pgbouncer.resume_timeout: is its file followed?");
+    complain(
+        "it did not switch to a new primary within matriarch.pgbouncer.resume_timeout. Check that a router agent keeps "
+        "its configuration up to date");
   const auto resumed = co_await console.ask("RESUME", deadline_in(kConsolePatience));
   if (!resumed) co_return complain("RESUME failed: " + resumed.error().what);
   const auto took = std::chrono::duration_cast<model::Milliseconds>(std::chrono::steady_clock::now() - began);
   journal_.event("clients_held", {{"pooler", console.name()}, {"held_ms", took.count()}});
 }
 
-// Waits until none of `databases`, which led to this node, does so any more. The set is empty where PgBouncer uses an
-// address that moves, such as a virtual IP. False: `resume_timeout` has passed.
+// Waits until none of `databases` points to this node any more. The set is empty if PgBouncer uses an address that
+// moves, such as a virtual IP. Returns false if `resume_timeout` has expired.
 asio::awaitable<bool> PgBouncers::await_new_route(Console& console, std::set<std::string> databases) {
   const Deadline deadline = deadline_in(console.settings->pgbouncer.resume_timeout);
   while (!has_passed(deadline)) {
     co_await sleep_for(kBetweenLooksAtRoutes);
-    if (serves_) co_return true;  // nobody took over
+    if (serves_) co_return true;  // this node is still the primary
     if (!another_serves_()) continue;
     const auto rows = co_await console.ask("SHOW DATABASES", deadline);
-    if (!rows) continue;  // RESUME tells why
+    if (!rows) continue;  // RESUME will report the error
     const auto here = databases_at(*rows, console.settings->postgresql.connect_address);
     if (std::ranges::none_of(here, [&](const auto& name) { return databases.contains(name); })) co_return true;
   }
@@ -154,8 +156,8 @@ void PgBouncers::follow_board() {
     asio::co_spawn(executor_, resume_what_was_left({snapshot->seen.settings, address}, tenure_), asio::detached);
 }
 
-// Ends once PgBouncer is seen to be not paused: a later PAUSE is not one that was left, and may be an import's. That
-// also shows a wrong address or login before a switchover needs them.
+// Ends once PgBouncer is seen not to be paused: a later PAUSE is not a leftover, and may be an import's. The check also
+// reveals a wrong address or wrong credentials before a switchover needs them.
 asio::awaitable<void> PgBouncers::resume_what_was_left(Console console, std::uint64_t tenure) {
   const Deadline patience = deadline_in(console.settings->pgbouncer.resume_timeout);
   for (std::string complaint;;) {
@@ -165,7 +167,7 @@ asio::awaitable<void> PgBouncers::resume_what_was_left(Console console, std::uin
     const bool is_due = has_passed(patience);
     std::string command = is_due ? "RESUME" : model::kAskWhetherPaused;
     const auto said = co_await console.ask(std::move(command), deadline_in(kConsolePatience));
-    if (said) co_return journal_.log(ports::Level::kWarning, console.name() + " was left paused: resumed");
+    if (said) co_return journal_.log(ports::Level::kWarning, console.name() + " had been left paused, and was resumed");
     const std::string& refusal = said.error().what;
     if (refusal.contains(is_due ? "not paused" : model::kRefusalIfNot)) co_return;
     if (is_due && std::exchange(complaint, refusal) != complaint) report_pooler(journal_, console.name(), complaint);

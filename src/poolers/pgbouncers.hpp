@@ -1,8 +1,8 @@
 // PAUSE and RESUME of the PgBouncers in `matriarch.pgbouncer`, around a planned change of the primary.
 //
-// A PAUSE outlives the connection that sent it (PgBouncer's admin.c), and so it outlives this node too. The primary
-// that has handed over sends RESUME as soon as PgBouncer leads to its successor. In case it dies before that, a
-// node that begins to serve looks at PgBouncer, and ends a pause that goes on from then for `resume_timeout`.
+// A PAUSE outlives the connection that sent it (PgBouncer's admin.c), and so it outlives this node too. The old primary
+// sends RESUME as soon as PgBouncer points to the new one. In case the old primary dies before that, a node that starts
+// serving checks PgBouncer, and ends a pause that continues from then on for `resume_timeout`.
 #pragma once
 
 #include <memory>
@@ -37,10 +37,10 @@ class PgBouncers final : public ports::Poolers {
   const ports::Board& board_;
   ports::Journal& journal_;
   std::function<bool()> another_serves_;
-  std::size_t holds_ = 0;  // that have begun
+  std::size_t holds_ = 0;  // the number of holds that have begun
   Event released_;
   bool serves_ = false;
-  std::uint64_t tenure_ = 0;  // grows when this node begins or ceases to serve
+  std::uint64_t tenure_ = 0;  // incremented when this node starts or stops serving
 };
 
 }  // namespace matriarch::poolers

@@ -25,7 +25,7 @@ void Addresses::look_up(const std::set<std::string>& hosts) {
       if (!failed && !found.empty()) {
         name->all.clear();
         for (const auto& one : found) name->all.insert(one.endpoint().address().to_string());
-        // Of several addresses, the present one stays: each change reloads HAProxy.
+        // If there are several addresses, keep the current one, because each change reloads HAProxy.
         if (!name->all.contains(name->chosen)) name->chosen = found.begin()->endpoint().address().to_string();
       }
       name->is_asked = false;

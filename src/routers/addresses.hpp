@@ -1,5 +1,6 @@
-// The addresses behind names. HAProxy looks a name up only when it starts, and its own resolver reads no /etc/hosts;
-// PgBouncer takes no name in its pg_hba. So a followed file has addresses, and changes with them.
+// Resolves host names. HAProxy resolves a name only when it starts, and its own resolver does not read /etc/hosts.
+// PgBouncer accepts no host name in its pg_hba. So the router agent writes addresses, and updates the file when they
+// change.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -12,16 +13,16 @@
 
 namespace matriarch::routers {
 
-// Both questions wait only for a name that was never looked up. One that no longer resolves keeps its last addresses.
+// Both methods wait only for a name that was never looked up. A name that no longer resolves keeps its last addresses.
 class Addresses {
  public:
   using ByName = std::map<std::string, std::string>;
   // `period`: a name is looked up again after that time.
   Addresses(Client& client, model::Milliseconds period, const ByName& known = {});
 
-  // One for each of the members' names.
+  // One address for each of the members' host names.
   ByName of(const RoutedCluster& cluster);
-  // All of each name that has any, sorted.
+  // All addresses of each name that resolves, sorted.
   std::map<std::string, std::set<std::string>> all_of(const std::set<std::string>& hosts);
 
  private:
@@ -39,7 +40,7 @@ class Addresses {
   std::map<std::string, std::shared_ptr<Name>> names_;
 };
 
-// From which address of this host a connection to `server` comes.
+// The address of this host from which a connection to `server` originates.
 struct Source {
   std::string address;
   bool is_same_host = false;

@@ -45,7 +45,7 @@ const model::Admission& AdmittedClients::now(const RoutedCluster& cluster) {
   for (const auto& [name, addresses] : addresses_.all_of(model::host_names_in(rules)))
     surroundings.addresses[name] = networks_in(addresses);
 
-  // Of the server's own addresses and networks, this host knows those that it shares or connects to.
+  // Of the server's own addresses and networks, this host knows only those that it shares or connects to.
   std::set<std::string> servers;
   for (const RoutedMember& member : cluster.members) servers.insert(member.postgres.host);
   if (std::ranges::none_of(rules, model::has_unknown_addresses)) servers.clear();

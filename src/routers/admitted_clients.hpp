@@ -1,4 +1,4 @@
-// Whom this host's router admits: the primary's pg_hba, with the addresses that only this host can know.
+// The clients that this host's router admits: the primary's pg_hba, with the addresses that only this host can know.
 #pragma once
 
 #include "model/admission.hpp"
@@ -8,17 +8,17 @@
 namespace matriarch::routers {
 
 inline constexpr std::string_view kHbaIsUnknown =
-    "pg_hba is not known, so HAProxy would admit no other host. The primary must answer this command, run this "
-    "version of Matriarch, and have reloaded since pg_hba.conf last changed. Or name the clients with --clients "
-    "NETWORK";
+    "could not get pg_hba from the primary, so HAProxy would reject all other hosts. The primary must be reachable "
+    "from this host, run this version of Matriarch, and have been reloaded since pg_hba.conf last changed. "
+    "Alternatively, list the clients with --clients NETWORK";
 
 class AdmittedClients {
  public:
-  // `memory`: a file that keeps the lines for the next start, if any. `named`: networks that an operator admits.
+  // `memory`: an optional file that keeps the lines for the next start. `named`: the networks of --clients.
   AdmittedClients(Client& client, const std::optional<std::string>& memory, std::vector<model::Network> named,
                   bool only_own_host);
 
-  // As long as no lines are known, only this host and the named networks get in.
+  // Until the lines are known, only this host and the named networks are admitted.
   bool knows_lines() const { return knows_lines_; }
   model::Result<void> take(const model::HbaLines& lines);
   const model::Admission& now(const RoutedCluster& cluster);

@@ -12,7 +12,7 @@
 namespace matriarch::routers {
 namespace {
 
-// Of two lines for one name the later counts, so no role of the database can take the place of these.
+// Of two lines for one name the later one counts, so no database role can replace the users that follow this line.
 constexpr std::string_view kOwnFollow = "; PgBouncer's own\n";
 
 // The file quotes as pg_hba.conf does.

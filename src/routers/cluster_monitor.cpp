@@ -17,9 +17,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto kBetweenRefreshes = 2s;
-// While its successor is due, a primary that has just given no answer is hardly waited for.
+// While a new primary is expected, the old one that just failed to respond gets only this long.
 constexpr std::chrono::milliseconds kLimitOfSilentPrimary{20};
-constexpr auto kSuccessorIsDue = 2s;  // after the time of a take-over
+constexpr auto kSuccessorIsDue = 2s;  // in addition to takeover_after
 constexpr int kMissesOfSilence = 2;
 
 bool says_yes(const CallResult& answer) {
@@ -28,7 +28,7 @@ bool says_yes(const CallResult& answer) {
 
 constexpr std::string_view kStandbyLeader = "standby_leader";
 
-// Of the shared parameters that a server reports at a login. Empty: none is set.
+// A hash of the parameters in the dynamic configuration that a server reports to new clients. Empty if none is set.
 std::string mark_of_reported_parameters(const boost::json::object& dynamic) {
   static const std::set<std::string> kReported{
       "client_encoding",  "datestyle",   "default_transaction_read_only", "intervalstyle",
@@ -92,7 +92,7 @@ CallResult ClusterMonitor::ask(const RoutedMember& member, const std::string& en
   return client_.call({.api_url = member.api_url(), .endpoint = endpoint, .timeout = limit, .authority = authority_});
 }
 
-// That document costs the primary a look at its server, so it is not asked for while the stamps agree.
+// The status document makes the primary query its server, so it is not requested while the stamps agree.
 const std::optional<model::HbaLines>& ClusterMonitor::proxy_hba() {
   const auto now = std::chrono::steady_clock::now();
   const auto member = std::ranges::find(known_.members, primary_, &RoutedMember::postgres);
@@ -123,7 +123,7 @@ bool ClusterMonitor::primary_stays() {
   return false;
 }
 
-// Each promotion starts a timeline, so no time as a standby goes unnoticed, however short it was.
+// Each promotion starts a new timeline, so even a very short period as a standby is noticed.
 void ClusterMonitor::note_state_of_primary(const CallResult& answer) {
   const boost::json::object node = model::read_json_object(answer ? answer->body : "");
   const auto timeline = model::field_at<std::int64_t>(node, "timeline");
@@ -146,7 +146,7 @@ void ClusterMonitor::refresh(const std::string& users) {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_refresh_ || successor_is_due()) return;
   next_refresh_ = now + kBetweenRefreshes;
-  // Only a router is told the stamp. The members ignore a name that is not listed.
+  // Only a request that names a router gets the stamp. The members ignore a name that is not listed.
   const std::string name = router_.empty() ? "unlisted" : router_;
   const auto answers = ask_everybody("cluster?router=" + name + (users.empty() ? "" : "&users=" + users));
   for (std::size_t i = 0; i < answers.size(); ++i) {

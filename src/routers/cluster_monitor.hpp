@@ -1,4 +1,4 @@
-// Who the members are and what they do now, as their REST APIs tell: for files that are to stay true.
+// The members and their current roles, as their REST APIs report them, for files that must stay up to date.
 #pragma once
 
 #include <map>
@@ -13,9 +13,9 @@ namespace matriarch::routers {
 
 class ClusterMonitor {
  public:
-  // `forget_after`: a member that the cluster no longer has stays that long. Health checks keep clients away from it,
-  // and a host that is started anew is no reason to change a file. `router`: the members are told that it is followed.
-  // `authority`: the file with that of their certificates, if they are of another cluster than the world's.
+  // `forget_after`: how long a member that has left the cluster is kept. Health checks keep clients away from it, and a
+  // reboot is no reason to change a file. `router`: the members are told that this router's agent is running.
+  // `authority`: the CA certificate file for the members, if they belong to a different cluster from the client's.
   ClusterMonitor(Client& client, RoutedCluster known, model::Milliseconds forget_after, std::string router = {},
                  std::string authority = {});
 
@@ -24,28 +24,29 @@ class ClusterMonitor {
   const std::string& authority() const { return authority_; }
   // As of the last refresh.
   const model::ImportRoute& import_route() const { return import_route_; }
-  // The dynamic configuration now. Nothing: no primary answers.
+  // The current dynamic configuration, or nullopt if no primary responds.
   std::optional<boost::json::object> configuration_of_primary();
-  // Asks for the members, every two seconds at most. The last known ones stay if nobody answers.
-  // `users`: they are told the router's state (rest/router_agents.hpp).
+  // Fetches the members, at most every two seconds. The last known members are kept if nobody responds. `users`: the
+  // router's state, which is reported to the members (rest/router_agents.hpp).
   void refresh(const std::string& users = {});
-  // Who takes writes; with a limit of the lag, also who is fit to be read from. Nothing: nobody says that it is the
-  // primary, or more than one does.
+  // The primary and, given a limit for the lag, the standbys that can serve reads. Returns nullopt if no member, or
+  // more than one, claims to be the primary.
   std::optional<PgbouncerTargets> targets(const std::optional<std::string>& lag);
-  // The last primary, if its cluster has become a standby cluster. PgBouncer still leads there, and must tell so.
+  // The last primary, if its cluster has become a standby cluster. PgBouncer still points to it, and must report to
+  // clients that it is a standby.
   std::optional<PgbouncerTargets> demoted_primary() const;
-  // The last that targets() has found, and whether it still says so.
+  // The last primary that targets() found, and whether that member still claims to be the primary.
   const std::optional<model::HostPort>& primary() const { return primary_; }
   bool has_primary() const { return primary_ && !missed_since_; }
-  // Its pg_hba, for a proxy. It is asked after each change there. Nothing: no primary has told it yet.
+  // The primary's pg_hba, for a proxy. It is fetched again after each change. nullopt until a primary has reported it.
   const std::optional<model::HbaLines>& proxy_hba();
-  // The primary has just ceased to say that it is.
+  // The primary has just stopped claiming to be the primary.
   bool successor_is_due() const;
-  // The servers, other than the primary, whose hosts gave no answer the last two times.
+  // The servers, other than the primary, whose hosts were unreachable in the last two polls.
   std::vector<model::HostPort> silent_servers() const;
 
  private:
-  // A host that is gone answers nothing, and the others' answers wait for it.
+  // A failed host never responds, and delays the processing of the others' answers by this long.
   static constexpr model::Milliseconds kAnswerLimit{400};
 
   // Each member's answers, in the order of the members.
@@ -63,14 +64,14 @@ class ClusterMonitor {
   std::string router_, authority_;
   model::ImportRoute import_route_;
   std::map<std::string, Moment> last_seen_;
-  std::map<std::string, int> misses_;  // in a row, by member
+  std::map<std::string, int> misses_;  // consecutive, by member
   Moment next_refresh_;
   std::optional<model::HostPort> primary_;
   std::optional<model::HbaLines> proxy_hba_;
   std::string access_stamp_, stamp_of_proxy_hba_;
   std::string state_of_primary_, mark_of_defaults_;  // the parts of PgbouncerTargets::epoch
   Moment next_hba_;
-  std::optional<Moment> missed_since_;  // the primary
+  std::optional<Moment> missed_since_;  // since when the primary has been missing
 };
 
 }  // namespace matriarch::routers

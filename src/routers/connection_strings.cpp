@@ -70,7 +70,7 @@ DsnParameters session_attributes(const WayIn& way) {
   return {{"target_session_attrs", by_wanted(way, "read-write", "prefer-standby")}};
 }
 
-// HAProxy passes the node's own certificate on, and that lacks the router's name.
+// HAProxy passes the node's own certificate through, which lacks the router's name.
 DsnParameters tls_parameters(const SqlClient& client, const WayIn& way) {
   if (client.authority.empty()) return given("sslmode", way.router && way.router->has_tls ? "require" : "");
   // With `require`, libpq verifies the server's certificate if the file exists. JDBC never does.
@@ -84,7 +84,7 @@ std::string seconds_to_connect(const WayIn& way, const char* otherwise) {
   return way.router && way.router->is_pooler() ? "15" : otherwise;
 }
 
-// tcp_user_timeout bounds data that is not acknowledged, and takes the place of keepalives_count. It also cuts a
+// tcp_user_timeout limits how long data may stay unacknowledged, and overrides keepalives_count. It also disconnects a
 // healthy session whose server does not read for that long.
 DsnParameters libpq_timeouts(Use use, const WayIn& way) {
   if (way.router || use == Use::kBulk) {
@@ -93,7 +93,8 @@ DsnParameters libpq_timeouts(Use use, const WayIn& way) {
             {"keepalives_interval", "5"},
             {"keepalives_count", "4"}};
   }
-  // A subscription goes on where it was, so a needless end costs it nothing. For the others two keep-alives fit in.
+  // A subscription continues where it left off, so a needless disconnect costs nothing. For the other uses, the timeout
+  // allows for two keepalives.
   return {{"connect_timeout", "2"},
           {"tcp_user_timeout", use == Use::kSubscription ? "1000" : "2200"},
           {"keepalives_idle", "1"},
@@ -114,14 +115,15 @@ DsnParameters jdbc_parameters(const SqlClient& client, const WayIn& way) {
          given("user", client.user);
 }
 
-// Before 0.29 the server is sent target_session_attrs, and refuses the login. With a list of members that is better
-// than a session at a standby; any other way needs no such parameter.
+// Before 0.29, asyncpg sends target_session_attrs to the server, which rejects the connection. With a list of members,
+// that is better than a session on a standby. No other connection method needs the parameter.
 DsnParameters asyncpg_parameters(const SqlClient& client, const WayIn& way) {
   const bool must_choose = way.kind == WayIn::kMembers && way.wanted != WantedServer::kAny;
   return (must_choose ? session_attributes(way) : DsnParameters()) + tls_parameters(client, way);
 }
 
-// Version 4.15 has one connect_timeout for all hosts together. The kernel gives a lost neighbour up after 3 s.
+// Version 4.15 has one connect_timeout for all hosts together. The kernel gives up on an unreachable neighbour after 3
+// s.
 DsnParameters pgx_parameters(const SqlClient& client, const WayIn& way) {
   const bool is_unprepared = way.pools_transactions(), is_older = client.use == Use::kPgx4;
   return session_attributes(way) + given("connect_timeout", seconds_to_connect(way, "5")) +
@@ -141,7 +143,7 @@ std::string as_keywords(const DsnParameters& parameters) {
   });
 }
 
-// A query may hold these three as they are, and paths and lists of hosts stay readable.
+// A URL's query may contain these three characters unescaped, which keeps paths and lists of hosts readable.
 std::string as_query(const DsnParameters& parameters) {
   return joined(parameters, "&", [](const auto& one) {
     std::string value = net::percent_encode(one.second);
@@ -168,7 +170,7 @@ std::string postgresql_url(const SqlClient& client, const WayIn& way, const DsnP
   return as_url("postgresql", client.user, "", client.database, hosts + parameters);
 }
 
-// Its URL has room for one host, and before 2.1 it does not decode the name of the database.
+// SQLAlchemy's URL holds only one host, and before 2.1 it does not decode the name of the database.
 std::string sqlalchemy_url(const SqlClient& client, const WayIn& way) {
   const bool is_plain = net::percent_encode(client.database) == client.database;
   return as_url(
@@ -176,7 +178,7 @@ std::string sqlalchemy_url(const SqlClient& client, const WayIn& way) {
       hosts_and_ports(way) + given("dbname", is_plain ? "" : client.database) + libpq_parameters(client, way));
 }
 
-// An entry of DATABASES. Strings of JSON are strings of Python too.
+// An entry of DATABASES. JSON strings are valid Python strings too.
 std::string django_settings(const SqlClient& client, const WayIn& way) {
   const auto entries = [](const DsnParameters& parameters) {
     return joined(parameters, ", ", [](const auto& one) {
@@ -193,14 +195,14 @@ std::string django_settings(const SqlClient& client, const WayIn& way) {
 std::string node_url(const SqlClient& client, const WayIn& way) {
   if (way.kind == WayIn::kMembers)
     throw Failure{
-        "node-postgres takes one address, and cannot look for the primary among the members. Set up a router or a "
-        "virtual IP with `route`, then add --via haproxy or --via pgbouncer, or run this on a node that has the "
-        "virtual IP"};
+        "node-postgres accepts only one address, so it cannot find the primary among the members. Set up a router or a "
+        "virtual IP with `route`. Then add --via haproxy or --via pgbouncer, or run this command on a node that has "
+        "the virtual IP"};
   return as_url("postgresql", client.user, model::host_and_port(way.addresses.front()), client.database,
                 tls_parameters(client, way));
 }
 
-// Removes those that are not preferred, unless none is.
+// Removes the routers that are not preferred, unless none is preferred.
 template <typename IsPreferred>
 void prefer(std::vector<model::Router>& routers, IsPreferred is_preferred) {
   if (std::ranges::any_of(routers, is_preferred)) std::erase_if(routers, std::not_fn(is_preferred));
@@ -225,10 +227,11 @@ WayIn way_in_named(std::string_view name, std::optional<model::PoolMode> pool,
                    const std::vector<model::Router>& routers, const WayIn& members) {
   std::vector<model::Router> meant = routers;
   std::erase_if(meant, [&](const model::Router& one) { return one.name != name && to_text(one.kind) != name; });
-  if (meant.empty()) throw Failure{fmt::format("'{}' is no way in of this cluster: `route` lists them", name)};
+  if (meant.empty())
+    throw Failure{fmt::format("this cluster has no connection method named '{}'. Run `route` to list them", name)};
   std::erase_if(meant, [&](const model::Router& one) { return pool && (!one.is_pooler() || one.pool != *pool); });
   if (pool && meant.empty()) {
-    // Without a port of its own, that command would replace a transaction pool of version 0.4.0.
+    // Without a separate port, the suggested command would replace a transaction pool of version 0.4.0.
     const auto is_earlier = [](const model::Router& one) {
       return one.pools_transactions() && one.way() == "pgbouncer";
     };
@@ -241,7 +244,7 @@ WayIn way_in_named(std::string_view name, std::optional<model::PoolMode> pool,
   WayIn way{.addresses = members.addresses, .wanted = members.wanted, .router = meant.front()};
   if (meant.front().kind == model::RouterKind::kDirect) return way;
   if (meant.front().is_pooler() && members.wanted == WantedServer::kStandby)
-    throw Failure{"PgBouncer leads only to the primary: take HAProxy"};
+    throw Failure{"PgBouncer connects only to the primary. Use HAProxy to reach a standby"};
   way.kind = WayIn::kRouters;
   way.addresses.clear();
   for (const model::Router& router : meant) {
@@ -249,14 +252,15 @@ WayIn way_in_named(std::string_view name, std::optional<model::PoolMode> pool,
     if (members.wanted == WantedServer::kStandby) ++address.port;
     if (!std::ranges::contains(way.addresses, address)) way.addresses.push_back(address);
   }
-  if (members.wanted == WantedServer::kStandby) way.wanted = WantedServer::kAny;  // the port has chosen
+  if (members.wanted == WantedServer::kStandby) way.wanted = WantedServer::kAny;  // the port already selects a standby
   return way;
 }
 
 std::string connection_string(const SqlClient& client, const WayIn& way) {
   switch (client.use) {
     case Use::kSubscription:
-      if (way.router && way.router->is_pooler()) throw Failure{"PgBouncer carries no replication: take HAProxy"};
+      if (way.router && way.router->is_pooler())
+        throw Failure{"PgBouncer does not support replication connections. Use HAProxy"};
       [[fallthrough]];
     case Use::kApp:
     case Use::kBulk:

@@ -26,13 +26,16 @@ model::Result<std::string> run_ss(const Words& words) {
 model::Result<void> kill_sockets(const std::string& address, Words filter) {
   // Without the capability ss complains, and exits with 0.
   if (!may_end_connections()) {
-    return std::unexpected(fmt::format(
-        "clients may stay stuck at {}: freeing them needs CAP_NET_ADMIN, or --console and PgBouncer 1.24", address));
+    return std::unexpected(
+        fmt::format("clients may hang on their connections to {}. Closing these requires CAP_NET_ADMIN, or --console "
+                    "with PgBouncer 1.24 or later",
+                    address));
   }
   filter.insert(filter.begin(), "--kill");
   filter.insert(filter.end(), {"dst", address});
   if (const auto said = run_ss(filter); !said)
-    return std::unexpected(fmt::format("connections to {} stay open: {}; install iproute2", address, said.error()));
+    return std::unexpected(
+        fmt::format("could not close the connections to {}: {}. Install iproute2", address, said.error()));
   return {};
 }
 
@@ -45,16 +48,16 @@ bool may_end_connections() {
 model::Result<void> try_ending_a_connection(boost::asio::io_context& io) {
   using boost::asio::ip::tcp;
   if (!may_end_connections())
-    return std::unexpected(std::string("to end this host's connections needs root, or CAP_NET_ADMIN"));
+    return std::unexpected(std::string("closing this host's connections requires root or CAP_NET_ADMIN"));
   const tcp::acceptor server(io, {boost::asio::ip::address_v4::loopback(), 0});
   tcp::socket client(io);
   client.connect(server.local_endpoint());
   auto killed = kill_sockets(fmt::format("127.0.0.1:{}", server.local_endpoint().port()), {});
   pollfd ended{.fd = client.native_handle(), .events = POLLIN, .revents = 0};
   if (!killed || ::poll(&ended, 1, 1'000) == 1) return killed;
-  return std::unexpected(std::string(
-      "`ss --kill` has not ended a trial connection. That needs a kernel with CONFIG_INET_DIAG_DESTROY, and in a "
-      "container CAP_NET_ADMIN"));
+  return std::unexpected(
+      std::string("`ss --kill` did not close a test connection. It requires a kernel with CONFIG_INET_DIAG_DESTROY "
+                  "and, in a container, CAP_NET_ADMIN"));
 }
 
 model::Result<std::multiset<std::string>> clients_of_port(std::uint16_t port) {
@@ -72,7 +75,7 @@ model::Result<std::multiset<std::string>> clients_of_port(std::uint16_t port) {
 
 model::Result<bool> end_connections_to(const model::HostPort& server) {
   const std::string address = model::host_and_port(server);
-  // A server that has stopped in order has left none.
+  // A server that shut down cleanly has left no connections.
   const auto open = run_ss({"state", "established", "state", "syn-sent", "dst", address});
   if (open && open->empty()) return false;
   return kill_sockets(address, {}).transform([] { return true; });

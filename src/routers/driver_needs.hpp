@@ -1,4 +1,5 @@
-// What a connection string cannot say: the arguments that a driver needs beside it, and what its user must know. Pure.
+// What a connection string cannot express: the additional arguments that a driver needs, and what its user must know.
+// Pure.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -14,7 +15,7 @@ struct DriverNote {
 };
 
 struct DriverNeeds {
-  boost::json::object arguments;  // of the call that connects; a note names them too
+  boost::json::object arguments;  // for the call that connects; a note lists them too
   std::vector<DriverNote> notes;
 };
 

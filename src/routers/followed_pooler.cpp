@@ -30,14 +30,14 @@ FollowedPooler::FollowedPooler(Client& client, const Following& what, Applied& a
 }
 
 model::Result<void> FollowedPooler::learn_state(bool has_primary, Wanted& wanted, Applied& applied) {
-  constexpr auto kAfterHold = 5s;  // for those who have waited to be served
+  constexpr auto kAfterHold = 5s;  // time to serve the clients that have been waiting
   const auto now = std::chrono::steady_clock::now();
   if (!has_primary) held_until_ = now + kAfterHold;
   if (now < state_due_ || !runs()) return {};
   state_due_ = now + 1s;
   const auto state = console_.state();
   if (!state) return std::unexpected(state.error());
-  // The site's own settings win over ours, so its mode is what it says, once it has read the present files.
+  // The user's own settings override ours, so once PgBouncer has loaded the current files, its reported mode counts.
   has_seen_state_ = true;
   if (!what_.pool || applied.reloaded.config) memory_.pools_transactions = !model::pools_sessions(state->config);
   memory_.tracked_parameters = model::cell_of(state->config, "track_extra_parameters");
@@ -49,7 +49,7 @@ model::Result<void> FollowedPooler::learn_state(bool has_primary, Wanted& wanted
   return {};
 }
 
-// While the server cannot be asked, the last users stay.
+// While the server is unreachable, the last known users are kept.
 model::Result<void> FollowedPooler::learn_users(Wanted& wanted, const Applied& applied) {
   if (!watch_) return {};
   const auto now = std::chrono::steady_clock::now();
@@ -71,7 +71,8 @@ model::Result<void> FollowedPooler::learn_users(Wanted& wanted, const Applied& a
   }
   if (wanted.access) wanted.access->defaults = watch_->stamp_of_defaults();
   if (!lacks_users()) return {};
-  return std::unexpected("the users cannot be read: " + (watch_->failure().empty() ? "no answer" : watch_->failure()));
+  return std::unexpected("could not read the users from the primary: " +
+                         (watch_->failure().empty() ? "no response" : watch_->failure()));
 }
 
 model::Result<void> FollowedPooler::remember(const Applied& applied) {
@@ -82,10 +83,10 @@ model::Result<void> FollowedPooler::remember(const Applied& applied) {
   return memory_file_->update(model::write_json(model::encode(memory_)));
 }
 
-// A pool that version 0.4.0 has set up has no `pool`. Its clients may rely on what a reset takes away, so it gets the
-// reset only with the guard, which tells them.
+// A pool that version 0.4.0 has set up has no `pool`. Its clients may rely on state that a reset clears, so it gets the
+// reset only together with the guard, which gives them an error.
 PoolerDuties FollowedPooler::duties() const {
-  // Idle sessions must leave room for transactions.
+  // Idle sessions must leave connections free for the transaction pool.
   const bool has_sessions = !memory_.pools_transactions, shares = has_sessions && memory_.has_transaction_pool;
   return {.has_sessions = has_sessions && (what_.pool || has_seen_state_),
           .resets_transactions = memory_.pools_transactions && (what_.pool || memory_.has_seen_guard),
@@ -106,7 +107,7 @@ bool FollowedPooler::lacks_users() const {
 model::Result<bool> FollowedPooler::greets_as_server() const {
   if (!watch_) return false;
   if (const std::string fault = watch_->lasting_fault_of_greeting(); !fault.empty())
-    return std::unexpected("PgBouncer gives new clients outdated settings, also after RECONNECT: " + fault);
+    return std::unexpected("PgBouncer reports outdated settings to new clients, even after RECONNECT: " + fault);
   return watch_->has_verified_greeting();
 }
 
@@ -120,8 +121,8 @@ model::Result<void> FollowedPooler::renew_connections(const std::string& command
   return told;
 }
 
-// After a mistake in its configuration PgBouncer reads no users, and 1.18 answers RELOAD as if it had. So each file
-// ends with a user of a new name, who has no password and cannot log in.
+// After an error in its configuration PgBouncer reads no users, but 1.18 answers RELOAD as if it had. So each file ends
+// with a marker user with a new name, who has no password and cannot log in.
 model::Result<void> FollowedPooler::write_users(const std::string& text) {
   const auto mark = fmt::format("matriarch_loaded_{}", std::chrono::steady_clock::now().time_since_epoch().count());
   auto written = replace_file(what_.users.value_or(""), text + line_of_users(mark, ""), 0600);
@@ -134,7 +135,7 @@ model::Result<void> FollowedPooler::see_users_loaded() {
   if (!users) return std::unexpected(users.error());
   if (std::ranges::any_of(*users, [&](const auto& user) { return model::cell_of(user, "name") == mark_; })) return {};
   return std::unexpected(
-      std::string("PgBouncer does not load its users: its log names the mistake, as one in site.ini"));
+      std::string("PgBouncer has not loaded its auth_file. See its log for the cause, such as an error in site.ini"));
 }
 
 }  // namespace matriarch::routers

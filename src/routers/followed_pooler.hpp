@@ -1,4 +1,5 @@
-// The follower's part for a PgBouncer whose console it has: what should hold there, and the commands for that.
+// The part of the router agent that manages a PgBouncer through its console: the wanted state, and the commands that
+// establish it.
 #pragma once
 
 #include "routers/following.hpp"
@@ -8,14 +9,14 @@
 
 namespace matriarch::routers {
 
-// What a follower needs at its start, before the server has answered.
+// What a router agent needs at its start, before the server has answered.
 struct PoolerMemory {
   bool pools_transactions = false;
   bool has_seen_guard = false;
   std::string tracked_parameters;
   std::int64_t connections = 0;
-  bool has_transaction_pool = false;  // the cluster
-  std::string console_verifier;       // of a renewal; empty: the own file has the password
+  bool has_transaction_pool = false;  // anywhere in the cluster
+  std::string console_verifier;       // from a secret rotation; empty: its own file has the password
   Roles roles;                        // Applied::roles
 };
 BOOST_DESCRIBE_STRUCT(PoolerMemory, (),
@@ -28,18 +29,19 @@ class FollowedPooler {
   FollowedPooler(Client& client, const Following& what, Applied& applied);
 
   bool runs() const { return console_.runs(); }
-  // Notes what PgBouncer and the server have told since the last time.
+  // Records what PgBouncer and the server have reported since the last call.
   model::Result<void> learn_state(bool has_primary, Wanted& wanted, Applied& applied);
   model::Result<void> learn_users(Wanted& wanted, const Applied& applied);
   model::Result<void> remember(const Applied& applied);
 
   PoolerDuties duties() const;
   std::string hba_file(const std::vector<model::AdmissionRule>& rules) const;
-  // Nothing until the server has told them.
+  // nullopt until the server has reported its lines.
   std::optional<model::HbaLines> hba() const;
   bool reads_users() const { return watch_.has_value(); }
   bool lacks_users() const;
-  // Whether a login has shown that new clients get the server's present settings. The error: they keep getting others.
+  // Whether a test connection has shown that new clients get the server's current settings. An error means that they
+  // keep getting outdated ones.
   model::Result<bool> greets_as_server() const;
 
   // These are steps of the plan.

@@ -1,5 +1,5 @@
-// The settings with which PgBouncer greets a new client. It remembers them from a pool's first server connection, and
-// drivers rely on them: libpq finds the primary by in_hot_standby.
+// The settings that PgBouncer reports to a new client: its greeting. PgBouncer caches them from a pool's first server
+// connection, and drivers rely on them: libpq finds the primary by in_hot_standby.
 #pragma once
 
 #include <map>
@@ -16,7 +16,7 @@ using ReportedSettings = std::map<std::string, std::string>;
 boost::asio::awaitable<model::Result<ReportedSettings>> ask_for_defaults(ports::SqlSession& session,
                                                                          std::chrono::milliseconds limit);
 
-// Where the greeting of this session differs from `defaults`, for a message. Empty: nowhere.
+// How the greeting of this session differs from `defaults`, for a message. Empty if it does not.
 std::string outdated_in_greeting(const ports::SqlSession& session, const ReportedSettings& defaults);
 
 }  // namespace matriarch::routers

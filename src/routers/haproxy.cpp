@@ -1,4 +1,4 @@
-// HAProxy 2.2 and later: it asks every member's REST API itself, so that the file names members and no roles.
+// For HAProxy 2.2 and later. HAProxy polls every member's REST API itself, so the file names members and no roles.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -18,9 +18,9 @@
 namespace matriarch::routers {
 namespace {
 
-// A new primary is found within 0.2 s, one that refuses is left after three answers, a silent one after three timeouts
-// of 0.5 s: one lost packet cuts nobody off. The checks of a process that was reloaded end with it (HAProxy's
-// management guide, "Stopping and restarting"); keep-alives then tell its last clients that a host is gone.
+// A new primary is found within 0.2 s. A primary is dropped after three negative answers, or three timeouts of 0.5 s,
+// so one lost packet disconnects nobody. After a reload, the old process makes no more checks (HAProxy's management
+// guide, "Stopping and restarting"), and keepalives tell its remaining clients that a host has failed.
 // No tcp-ut: Linux applies it also to a healthy server that does not read, as when a COPY waits for a lock.
 constexpr std::string_view kCommonPart = R"(
 defaults
@@ -46,12 +46,12 @@ defaults
   default-server on-marked-down shutdown-sessions init-addr last,libc,none
 )";
 
-// A word of HAProxy's configuration that means nothing but itself.
+// Quotes the text as one literal word of HAProxy's configuration.
 std::string haproxy_word(std::string_view text) {
   return model::quoted_shell_word(text);  // it quotes as a shell does
 }
 
-// HAProxy takes few characters in a server's name, and each name once.
+// HAProxy allows few characters in a server's name, and the names must be unique.
 std::string server_name(const std::string& member, std::set<std::string>& taken) {
   std::string name = member;
   const auto is_allowed = [](unsigned char c) { return (c < 0x80 && std::isalnum(c) != 0) || c == '.' || c == '-'; };
@@ -100,8 +100,8 @@ std::string check_of(std::string_view path) {
   return fmt::format("  option httpchk\n  http-check send meth HEAD uri {}\n  http-check expect status 200\n", path);
 }
 
-// After a start or reload all servers count as up until their first check, which then ends the sessions with a wrong
-// one. HAProxy looks at these rules again only when the delay is over, or more data comes.
+// After a start or reload, all servers count as up until their first check, which then closes the sessions that went to
+// a wrong server. HAProxy evaluates these rules again only when the delay is over, or more data arrives.
 std::string wait_for_first_checks(const RoutedCluster& cluster, std::string_view more) {
   return fmt::format(R"(  # Clients wait a moment for the first checks.
   tcp-request inspect-delay 300ms
@@ -112,13 +112,14 @@ std::string wait_for_first_checks(const RoutedCluster& cluster, std::string_view
                      cluster.members.size(), more);
 }
 
-// PostgreSQL's clients speak first, and never begin so. Who says nothing gets a server after the delay.
+// PostgreSQL's clients speak first, and never begin with "GET ". A client that sends nothing gets a server after the
+// delay.
 std::string way_to_state(const RoutedCluster& cluster) {
   return wait_for_first_checks(cluster, " { req.len ge 4 }") +
          "  use_backend state if { req.payload(0,4) -m str 'GET ' }\n";
 }
 
-// Without the rules that change nothing for any address, for each change of the file reloads HAProxy.
+// Omits the rules that make no difference for any address, because each change of the file reloads HAProxy.
 std::vector<model::AdmissionRule> deciding_rules(const std::vector<model::AdmissionRule>& rules) {
   std::vector<model::AdmissionRule> kept;  // from the last to the first
   for (auto rule = rules.rbegin(); rule != rules.rend(); ++rule) {
@@ -156,7 +157,7 @@ std::string way_to_refusal(const HaproxyOptions& options) {
   return options.admission ? "  use_backend refused unless { var(sess.admitted) -m int eq 1 }\n" : "";
 }
 
-// For postgres/rehearsal/router_looks.cpp. In a format of HAProxy, '%' and blanks have a meaning.
+// Read by postgres/rehearsal/router_looks.cpp. In HAProxy's log formats, '%' and blanks have a special meaning.
 std::string state_page(const RoutedCluster& cluster, const HaproxyOptions& options) {
   std::vector<std::string> backends;
   if (options.admission) backends.emplace_back(R"("admitted":%[var(sess.admitted)])");
@@ -181,8 +182,8 @@ std::string state_page(const RoutedCluster& cluster, const HaproxyOptions& optio
 
 constexpr std::string_view kAddressOf = "# The address of ";
 
-// Where a silent primary is replaced so soon, it is left as soon, and not before. `inter` also bounds the connection of
-// a check, so that a silent host fails one each 250 ms.
+// With fast failover, HAProxy drops an unreachable primary when it is replaced, and not before. `inter` also limits a
+// check's connection attempt, so an unreachable host fails one check every 250 ms.
 std::string pace_of_primary(const RoutedCluster& cluster) {
   if (!cluster.takeover_after)
     return "  # HAProxy would wait a second before it tried again, which is longer than clients need to come back.\n"

@@ -32,13 +32,14 @@ bool is_host(std::string_view text) {
 void add(RoutedCluster& cluster, const std::string& name, const std::optional<model::HostPort>& postgres,
          const std::string& api_url) {
   const auto leave_out = [&](std::string_view why) {
-    cluster.left_out.push_back(fmt::format("{} is left out: {}", model::on_one_line(name), why));
+    cluster.left_out.push_back(fmt::format("{} is omitted: {}", model::on_one_line(name), why));
   };
   const auto api = net::parse_http_url(api_url, kApiPort);
-  if (!postgres || postgres->port == 0 || !api) return leave_out("it has not told its addresses yet");
+  if (!postgres || postgres->port == 0 || !api) return leave_out("it has not published its addresses yet");
   if ((postgres->host + api->host).contains('%'))
-    return leave_out("routers take no IPv6 address with a zone; give it another connect_address");
-  if (!is_host(postgres->host) || !is_host(api->host)) return leave_out("its address is not one of a host");
+    return leave_out("routers do not accept an IPv6 address with a zone; give the member another connect_address");
+  if (!is_host(postgres->host) || !is_host(api->host))
+    return leave_out("its address is not a valid host name or IP address");
   cluster.members.push_back(
       {.name = name, .postgres = *postgres, .api = {api->host, api->port}, .api_has_tls = api->is_tls});
 }
@@ -111,8 +112,7 @@ model::Result<RoutedCluster> read_members(std::string_view text, std::string_vie
   const auto* members = model::find_by_path(object, "members");
   if (members && members->is_array()) return in_answer(*object, members->get_array());
   if (object && object->contains("postgresql") && object->contains("restapi")) return in_configuration(*object);
-  return std::unexpected(
-      fmt::format("{} is neither what a member answers to GET /cluster nor the configuration of a node", name));
+  return std::unexpected(fmt::format("{} is neither a response to GET /cluster nor a node's configuration file", name));
 }
 
 }  // namespace matriarch::routers

@@ -1,4 +1,4 @@
-// Whom a router may lead clients to: the members with their addresses, whoever leads at the moment.
+// The servers to which a router may send clients: the members with their addresses, regardless of which is the primary.
 #pragma once
 
 #include <expected>
@@ -23,23 +23,23 @@ struct RoutedMember {
 
 struct RoutedCluster {
   std::string scope;
-  std::vector<RoutedMember> members;                       // by name
-  std::vector<std::string> left_out;                       // why a member is not among them, a sentence each
-  std::optional<model::Milliseconds> takeover_after = {};  // nothing: take-over is off, or nobody has told yet
+  std::vector<RoutedMember> members;                       // sorted by name
+  std::vector<std::string> left_out;                       // one sentence for each omitted member
+  std::optional<model::Milliseconds> takeover_after = {};  // nullopt: fast failover is off, or unknown
 };
 
-// Addresses come from the store, where others write too: a member is left out if its address could be anything but a
-// host in the file of another program.
+// Addresses come from the store, which others can write to as well. A member is omitted if another program could read
+// its address as anything but a host.
 RoutedCluster routed_members(const model::Cluster& cluster, std::string scope);
 
-// Nothing if that configuration has no take-over.
+// nullopt if the configuration has no fast failover.
 std::optional<model::Milliseconds> takeover_after_in(const boost::json::object& dynamic);
 
-// As GET /cluster tells them, for read_members().
+// The members in the format of GET /cluster, for read_members().
 std::string members_document(const RoutedCluster& cluster);
 
-// From a text instead: what GET /cluster answers, as JSON or YAML, or the configuration of one node. `name` is the
-// file, for the error.
+// Reads the members from a text: a response to GET /cluster, as JSON or YAML, or the configuration of one node. `name`
+// is the file's name, for the error.
 model::Result<RoutedCluster> read_members(std::string_view text, std::string_view name);
 
 }  // namespace matriarch::routers

@@ -10,7 +10,8 @@ OpenSide::OpenSide(Client& client, ClusterMonitor& own, const std::string& path)
       authority_path_(path + ".import.crt"),
       memory_(path + ".import"),
       authority_(authority_path_) {
-  (void)take(model::decode<model::ImportRoute>(model::read_json_object(memory_.text())));  // both files have it
+  // both files are up to date, so no write can fail
+  (void)take(model::decode<model::ImportRoute>(model::read_json_object(memory_.text())));
 }
 
 model::Result<void> OpenSide::take(const model::ImportRoute& route) {
@@ -29,7 +30,8 @@ model::Result<void> OpenSide::take(const model::ImportRoute& route) {
   return {};
 }
 
-// During an import clients wait for the answer, so it is asked each time, and of the primary, which is never behind.
+// During an import, clients wait for this answer. So it is requested on every call, and from the primary, which is
+// never out of date.
 model::Result<void> OpenSide::refresh(const std::string& users) {
   model::Result<void> taken;
   if (!route_.is_final) {

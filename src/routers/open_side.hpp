@@ -1,4 +1,4 @@
-// Which cluster a router leads to: its own, or the other one while an import has closed that.
+// Which cluster a router points to: its own, or the other cluster while an import has made its own the inactive side.
 #pragma once
 
 #include "routers/cluster_monitor.hpp"
@@ -8,7 +8,7 @@ namespace matriarch::routers {
 
 class OpenSide {
  public:
-  // What it learns is kept in two files that begin with `path`, so that it outlasts the router's own cluster.
+  // The state is kept in two files whose names begin with `path`, so that it outlives the router's own cluster.
   OpenSide(Client& client, ClusterMonitor& own, const std::string& path);
 
   // Call it before each use of monitor(). `users` is for ClusterMonitor::refresh().

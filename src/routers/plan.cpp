@@ -9,9 +9,9 @@ bool differs(const auto& wanted, const auto& applied) {
   return wanted && wanted != applied;
 }
 
-// The server judges only a new connection, and PgBouncer gives its old ones to new clients. At another run of a
-// server all connections are new anyway, and a role that is only added has none. But PgBouncer greets new
-// clients with the settings that its first connection reported, also those of an earlier run.
+// The server authenticates only new connections, and PgBouncer gives its old ones to new clients. After a server
+// restart all connections are new anyway, and a role that was just added has none. But PgBouncer greets new clients
+// with the settings that its first connection reported, even if that was before the restart.
 bool needs_new_connections(const Access& wanted, const std::optional<Access>& before) {
   if (!before || wanted.defaults != before->defaults) return true;
   const auto has_changed = [&](const auto& role) {
@@ -22,8 +22,8 @@ bool needs_new_connections(const Access& wanted, const std::optional<Access>& be
          (wanted.stamp != before->stamp || std::ranges::any_of(before->roles, has_changed));
 }
 
-// PgBouncer knows a client by its name alone, and would give it the connections of the next role of that name. An
-// import gives a role another number, but keeps its password.
+// PgBouncer identifies a client by its name alone, and would give it the connections of a later role with that name. An
+// import gives a role a new OID, but keeps its password.
 std::set<std::string> former_roles(const Roles& wanted, const Roles& before) {
   std::set<std::string> names;
   for (const auto& [name, role] : before) {
@@ -36,7 +36,7 @@ std::set<std::string> former_roles(const Roles& wanted, const Roles& before) {
 
 using Perform = std::function<bool(const Order&)>;
 
-// A user must not be known before the line that keeps it out.
+// A user must not be written before the hba line that rejects it.
 void write_files(const RouterFiles& wanted, RouterFiles& written, const Perform& perform) {
   if (differs(wanted.hba, written.hba) && perform({Step::kWriteHba})) written.hba = wanted.hba;
   if (!differs(wanted.hba, written.hba) && differs(wanted.users, written.users) && perform({Step::kWriteUsers}))
@@ -44,7 +44,7 @@ void write_files(const RouterFiles& wanted, RouterFiles& written, const Perform&
   if (differs(wanted.config, written.config) && perform({Step::kWriteConfig})) written.config = wanted.config;
 }
 
-// Old connections go first: a new role's password must not open those of a former one.
+// Old connections are closed first: a new role's password must not give access to those of a former role.
 void load_files(const Wanted& wanted, Applied& applied, const Perform& perform) {
   if (wanted.access && wanted.access != applied.reconnected) {
     if (needs_new_connections(*wanted.access, applied.reconnected) && !perform({Step::kReconnect})) return;
@@ -61,7 +61,7 @@ void load_files(const Wanted& wanted, Applied& applied, const Perform& perform) 
     applied.reloaded.users.reset();
 }
 
-// Clients that were freed before the reload would come back to the former primary.
+// Clients that were disconnected before the reload would reconnect to the former primary.
 void free_clients(const Wanted& wanted, Applied& applied, const Perform& perform) {
   if (!wanted.primary) return;
   if (!std::ranges::contains(applied.led_to, *wanted.primary)) applied.led_to.push_back(*wanted.primary);
@@ -74,7 +74,7 @@ void free_clients(const Wanted& wanted, Applied& applied, const Perform& perform
   applied.only_at = wanted.primary;
 }
 
-// Only when they can log in no more.
+// Clients of former roles are disconnected only once they can no longer log in.
 void end_former_roles(const Wanted& wanted, Applied& applied, const Perform& perform) {
   if (!wanted.access || wanted.access->roles == applied.roles || applied.loaded_users != wanted.files.users) return;
   const Order order{.step = Step::kEndFormerRoles, .former_roles = former_roles(wanted.access->roles, applied.roles)};

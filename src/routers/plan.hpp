@@ -1,4 +1,4 @@
-// What a follower does next: a function of what is wanted, and of what it has seen to be applied. Pure.
+// What a router agent does next: a function of the wanted state, and of what it has seen to be applied. Pure.
 #pragma once
 
 #include <boost/describe.hpp>
@@ -13,7 +13,7 @@
 
 namespace matriarch::routers {
 
-// Nothing: the router has no such file, or its text is not known.
+// nullopt: the router has no such file, or its text is not known.
 struct RouterFiles {
   std::optional<std::string> hba, users, config;
   bool operator==(const RouterFiles&) const = default;
@@ -24,14 +24,14 @@ struct Role {
   bool operator==(const Role&) const = default;
 };
 BOOST_DESCRIBE_STRUCT(Role, (), (oid, password_digest, connection_limit))
-using Roles = std::map<std::string, Role>;  // those that a pooler lets in, by name
+using Roles = std::map<std::string, Role>;  // the roles that a pooler admits, by name
 
-// What decides how a login goes at the server.
+// What determines the outcome of a connection attempt on the server.
 struct Access {
-  std::string run;    // of that server
+  std::string run;    // identifies the server's current run
   std::string stamp;  // of its pg_hba, databases, memberships and settings
   Roles roles;
-  std::string defaults = {};  // a stamp of the settings that it reports at a login
+  std::string defaults = {};  // a stamp of the settings that it reports to new clients
   bool operator==(const Access&) const = default;
 };
 
@@ -46,7 +46,7 @@ struct Wanted {
 struct Applied {
   RouterFiles written, reloaded;
   std::optional<std::string> loaded_users;
-  std::optional<Access> reconnected;  // PgBouncer gives no new client a connection that is older
+  std::optional<Access> reconnected;  // PgBouncer gives new clients no connection older than this state
   Roles roles;                        // PgBouncer's clients have logged in as these
   std::vector<model::HostPort> led_to;
   std::optional<model::HostPort> only_at;  // no client is left at another server
@@ -68,14 +68,14 @@ enum class Step {
 
 struct Order {
   Step step = Step::kWriteHba;
-  std::vector<model::HostPort> former_primaries = {};  // of kFreeClients; none after the follower's start
+  std::vector<model::HostPort> former_primaries = {};  // for kFreeClients; empty after the agent's start
   std::set<std::string> former_roles = {};             // of kEndFormerRoles
 };
 
-// Gives each order that is due to `perform`, which says whether it has succeeded. One that has not is due again.
+// Passes each order that is due to `perform`, which returns whether it succeeded. A failed order stays due.
 Applied apply(const Wanted& wanted, Applied applied, const std::function<bool(const Order&)>& perform);
 
-// The router may still let in somebody whom it should not.
+// Whether the router may still admit a client that it should reject.
 bool lags_in_access(const Wanted& wanted, const Applied& applied);
 
 }  // namespace matriarch::routers

@@ -16,19 +16,19 @@ namespace {
 using model::cell_of;
 using model::number_of;
 
-// Seconds, as SHOW CONFIG prints them. The first is PgBouncer's default, and no site is likely to choose the second.
+// Seconds, as SHOW CONFIG prints them. The first is PgBouncer's default, and no user is likely to choose the second.
 constexpr std::string_view kLongWait = "120", kShortWait = "12.5";
 
 model::HostPort peer_in(const model::ConsoleRow& row) {
   return {cell_of(row, "addr"), static_cast<std::uint16_t>(number_of(row, "port"))};
 }
 
-// It, or others of its database or user, have all the servers that it may have.
+// Whether the pool, or the pools of its database or user together, have reached their limit of server connections.
 bool waits_its_turn(const model::Pool& pool, const model::ConsoleRow& database, const PoolerState& state) {
   const auto is_used_up = [&](std::int64_t limit, std::string model::Pool::* shared) {
     std::int64_t taken = 0;
     for (const model::Pool& other : state.pools) taken += other.*shared == pool.*shared ? other.servers : 0;
-    return limit > 0 && taken >= limit - limit / 10;  // servers come and go while it looks
+    return limit > 0 && taken >= limit - limit / 10;  // server connections come and go meanwhile
   };
   const std::int64_t size = number_of(database, "pool_size");
   return (size > 0 && pool.servers >= size - size / 10) ||
@@ -67,7 +67,7 @@ bool PoolerConsole::runs() const {
 
 model::Result<model::ConsoleTable> PoolerConsole::ask(const std::string& command) {
   auto answer = net::result_of(client_.io(), session_->ask(command, std::chrono::seconds(5)));
-  if (!answer) return std::unexpected(fmt::format("{} in PgBouncer's console: {}", command, answer.error()));
+  if (!answer) return std::unexpected(fmt::format("{} failed in PgBouncer's console: {}", command, answer.error()));
   return std::move(*answer);
 }
 
@@ -100,8 +100,8 @@ model::Result<void> PoolerConsole::await_logins() {
   return {};
 }
 
-// The column `id` came with KILL_CLIENT, in 1.24. A client that has left meanwhile makes that command fail, so the
-// list tells whether a failure counts.
+// The column `id` came with KILL_CLIENT, in 1.24. That command fails for a client that has already left, so a failure
+// counts only if the client is still listed.
 model::Result<void> PoolerConsole::end_clients(const model::ConsoleTable& clients) {
   std::map<std::string, std::string> failures;  // by id
   for (const model::ConsoleRow& client : clients) {
@@ -132,7 +132,8 @@ model::Result<void> PoolerConsole::free_clients_at(const std::vector<model::Host
                                                    const std::vector<std::string>& readers) {
   auto stuck = ask("SHOW SERVERS");
   if (!stuck) return std::unexpected(stuck.error());
-  // It shows addresses. Of a server that is known by name, only the reload's mark tells.
+  // SHOW SERVERS shows addresses. For a server that is known by name, only the reload's close_needed mark identifies
+  // it.
   std::erase_if(*stuck, [&](const model::ConsoleRow& row) {
     const auto may_be_it = [&](const model::HostPort& server) {
       return host::is_ip_address(server.host) ? peer_in(row) == server : peer_in(row) != primary;
@@ -141,7 +142,7 @@ model::Result<void> PoolerConsole::free_clients_at(const std::vector<model::Host
            std::ranges::contains(readers, cell_of(row, "database")) || std::ranges::none_of(servers, may_be_it);
   });
   if (stuck->empty()) return {};
-  client_.tell("ending {} clients that are at the former primary", stuck->size());
+  client_.tell("disconnecting {} clients from the former primary", stuck->size());
   std::set<std::string> links, databases;
   std::vector<model::HostPort> addresses;
   for (const model::ConsoleRow& server : *stuck) {
@@ -175,7 +176,7 @@ model::Result<void> PoolerConsole::end_clients_of(const std::set<std::string>& u
     return !users.contains(cell_of(client, "user")) || cell_of(client, "database") == "pgbouncer" ||
            (has_sessions && !cell_of(client, "link").empty());
   });
-  if (!clients->empty()) client_.tell("ending {} clients of roles that may log in no more", clients->size());
+  if (!clients->empty()) client_.tell("disconnecting {} clients whose roles can no longer log in", clients->size());
   return end_clients(*clients);
 }
 

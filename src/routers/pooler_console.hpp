@@ -1,5 +1,5 @@
-// The follower's commands to PgBouncer. It has no health checks, and tells no waiting client that its server refuses
-// it: so its clients would wait for minutes.
+// The router agent's commands to PgBouncer. PgBouncer has no health checks, and does not tell a waiting client that the
+// server rejects it, so its clients would otherwise wait for minutes.
 #pragma once
 
 #include <set>
@@ -16,9 +16,9 @@ struct PoolerState {
   model::ConsoleTable databases;
 };
 
-// The query_wait_timeout that PgBouncer should have now. A client waits long through a pause or a change of primary
-// (`is_held`), and for its turn in a transaction pool. One for whom there is no room, or whom the server refuses, is
-// told within 15 s. A site's own value stays. Pure.
+// The query_wait_timeout that PgBouncer should have now. A client waits long during a pause or a change of primary
+// (`is_held`), and for its turn in a transaction pool. If no connection is available for it, or the server rejects it,
+// the client gets an error within 15 s. A value that the user has set is kept. Pure.
 std::string wait_limit_for(const PoolerState& state, bool is_held);
 
 // Over its Unix socket, PgBouncer lets its own user in without a password.
@@ -31,17 +31,17 @@ class PoolerConsole {
   model::Result<void> tell(const std::string& command);
   model::Result<PoolerState> state();
   bool is_paused(const PoolerState& state);
-  // Waits a moment for its logins at the server. PgBouncer takes one that RECONNECT or RELOAD ends for a failed
-  // one, and turns the waiting clients away.
+  // Waits briefly for PgBouncer's pending connection attempts to the server. If RECONNECT or RELOAD aborts one,
+  // PgBouncer counts it as failed, and rejects the waiting clients.
   model::Result<void> await_logins();
 
-  // Ends the clients that are at one of these servers, after a RELOAD that has named `primary`. `readers`: databases
-  // that may lead there.
+  // Disconnects the clients that are connected to one of these servers, after a RELOAD that has named `primary`.
+  // `readers`: databases that may still point to those servers.
   model::Result<void> free_clients_at(const std::vector<model::HostPort>& servers, const model::HostPort& primary,
                                       const std::vector<std::string>& readers);
-  // Ends the clients of these users, but for those that have a session of their own: PostgreSQL would leave them too.
+  // Disconnects the clients of these users, except those with a session of their own, which PostgreSQL would keep too.
   model::Result<void> end_clients_of(const std::set<std::string>& users);
-  // Ends the clients that come from there. Before 1.24 it needs CAP_NET_ADMIN.
+  // Disconnects the clients at these addresses. Before 1.24 this needs CAP_NET_ADMIN.
   model::Result<void> end_clients_from(const std::vector<model::HostPort>& peers);
 
  private:

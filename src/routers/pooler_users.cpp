@@ -27,21 +27,22 @@ struct UsersWatch::State {
   std::optional<std::chrono::steady_clock::time_point> verified_at = {};
   std::string outdated = {};  // in the last greeting
   int outdated_in_a_row = 0;
-  int outdated_spells = 0;  // each asks for one RECONNECT
+  int outdated_spells = 0;  // each causes one RECONNECT
 };
 
 namespace {
 
 using namespace std::chrono_literals;
 
-// PostgreSQL tells nobody of a changed role.
+// PostgreSQL sends no notification when a role changes, so the roles are polled.
 constexpr auto kBetweenQuestions = 200ms, kAfterRefusal = 2000ms;
-constexpr auto kLongestQuestion = 60s;  // it waits through a pause: each that is given up would keep a slot
-// A pause of a session pool waits for the agent's session, so that ends when no new login is answered.
+constexpr auto kLongestQuestion = 60s;  // it waits through a pause: each abandoned query would keep a slot
+// A PAUSE of a session pool waits for the router agent's session, so that session is closed when a new connection gets
+// no answer.
 constexpr auto kBetweenLogins = 5000ms, kLongestSecondLogin = 2000ms;
 
-// matriarch.users() gives no row while the stamp is unchanged. That of version 0.4.0 lacks the column `facts`, so all
-// that anybody may read is asked here.
+// matriarch.users() returns no row while the stamp is unchanged. In version 0.4.0 it lacks the column `facts`, so this
+// query itself reads everything that any role may read.
 constexpr std::string_view kUsersQuestion = R"(
 SELECT u.*, r.oid, r.rolconnlimit, md5(u.passwd) AS digest, current_setting('matriarch.pools_guarded', true) AS guard,
   current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
@@ -49,7 +50,7 @@ SELECT u.*, r.oid, r.rolconnlimit, md5(u.passwd) AS digest, current_setting('mat
   EXISTS (SELECT FROM pg_roles WHERE rolname ~ '^matriarch_pgbouncer_(transaction|session):') AS has_both
 FROM matriarch.users('{}'{}) u LEFT JOIN pg_roles r ON r.rolname = u.usename ORDER BY u.usename)";
 
-// The row without a name tells of the server.
+// The row without a name describes the server.
 ServerUsers users_in(const model::ConsoleTable& rows) {
   using model::cell_of;
   ServerUsers users{.stamp = cell_of(rows.front(), "stamp"),
@@ -67,8 +68,8 @@ ServerUsers users_in(const model::ConsoleTable& rows) {
     users.access.run = told.substr(0, told.find(' '));
     users.access.stamp = told;
     const boost::json::object facts = model::read_json_object(cell_of(row, "facts"));
-    // A new primary reloads while its clients log in, and PgBouncer 1.18 fails them if it reconnects then. So only a
-    // reload with another pg_hba counts.
+    // A new primary reloads while its clients are logging in, and PgBouncer 1.18 fails those logins if it reconnects
+    // then. So only a reload that changes pg_hba counts.
     if (facts.contains("catalogs"))
       users.access.stamp = model::text_at(facts, "catalogs") + model::text_at(facts, "rules");
     if (facts.contains("loaded")) users.loaded = boost::json::serialize(facts.at("loaded"));
@@ -79,7 +80,7 @@ ServerUsers users_in(const model::ConsoleTable& rows) {
   return users;
 }
 
-// In hex digits, whatever the session makes of a backslash.
+// The value is sent as hex digits, so it does not matter how the session treats a backslash.
 std::string question_after(const std::optional<ServerUsers>& known) {
   if (!known || known->loaded.empty()) return fmt::format(kUsersQuestion, known ? known->stamp : "", "");
   return fmt::format(kUsersQuestion, known->stamp,
@@ -113,7 +114,8 @@ void note_greeting(std::string outdated, UsersWatch::State& state) {
   state.outdated = std::move(outdated);
 }
 
-// The present session stays if the login is refused: a PgBouncer that is full would not give its place back.
+// The current session is kept if the new connection is rejected: a PgBouncer that is full would not give its place
+// back.
 boost::asio::awaitable<void> log_in_anew(std::unique_ptr<ports::SqlSession> next,
                                          std::unique_ptr<ports::SqlSession>& session, UsersWatch::State& state) {
   const auto began = std::chrono::steady_clock::now();

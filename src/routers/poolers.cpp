@@ -42,34 +42,34 @@ std::string target_of(const std::vector<model::HostPort>& addresses) {
   return fmt::format("host={} port={}", hosts, addresses.front().port);
 }
 
-// Before 1.20 PgBouncer does not ask for TLS by itself.
+// Before 1.20, PgBouncer does not request TLS by default.
 std::string pgbouncer_tls(const std::string& ca_file) {
   if (ca_file.empty()) return "server_tls_sslmode = prefer\n";
   return fmt::format("server_tls_sslmode = verify-ca\nserver_tls_ca_file = {}\n", ca_file);
 }
 
-// The server checks a password only for a new connection. So none is used again after 25 s, or at most twice that,
-// for PgBouncer spreads their ends over as long again (its objects.c, life_over). A session is never ended for that.
+// The server checks a password only for a new connection. So no connection is reused after 25 s, or at most twice that,
+// because PgBouncer staggers their ends over the same period (its objects.c, life_over). This never ends a session.
 constexpr std::string_view kLifetime = "server_lifetime = 25\n";
 
 // No reset reaches what a server process keeps, such as dblink's connections, PL/Perl's variables or the seed of
 // random(). So each server connection of a session pool serves one client.
 constexpr std::string_view kUsedOnce = "server_lifetime = 0\n";
 
-// For installations that override that. It is what DISCARD ALL does. PgBouncer takes no notice if that fails, as by the
-// last client's statement_timeout, and gives the session to the next. After a failure in a transaction block it does
-// not, and closes the connection when idle.
+// For installations that override server_lifetime. It does the same as DISCARD ALL. If DISCARD ALL fails, for example
+// because of the last client's statement_timeout, PgBouncer does not notice, and gives the session to the next client.
+// After a failure in a transaction block it does not reuse the connection, and closes it when idle.
 constexpr std::string_view kResetOfSession =
     "server_reset_query = BEGIN; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; CLOSE ALL; DEALLOCATE ALL; UNLISTEN *; "
     "SELECT pg_catalog.pg_advisory_unlock_all(); DISCARD PLANS; DISCARD TEMP; DISCARD SEQUENCES; COMMIT\n";
 
-// PgBouncer has no limit for all its pools together, and knows of no other pooler. So a connection that would take from
-// the reserve ends itself, as does one whose role has become a superuser behind the follower's back.
+// PgBouncer has no limit for all its pools together, and knows of no other pooler. So a connection that would use the
+// reserve terminates itself, as does one whose role has become a superuser without the router agent noticing.
 constexpr std::string_view kKeepsReserve =
     "SELECT pg_catalog.pg_terminate_backend(pg_catalog.pg_backend_pid()) /* the pool may have no more connections */ "
     "WHERE (SELECT pg_catalog.count(datid::int8 + usesysid::int8) FROM pg_catalog.pg_stat_get_activity(NULL)) > {} "
     "OR pg_catalog.current_setting('is_superuser')::bool";
-// For the agent, the followers and whoever else is counted there.
+// For the agent, the router agents and any other sessions that kKeepsReserve counts.
 constexpr std::int64_t kOthersAtServer = 5;
 
 std::int64_t most_with_pools(const PoolerDuties& duties) {
@@ -89,9 +89,9 @@ std::string connect_query(const PoolerDuties& duties) {
   return statements.empty() ? "" : " connect_query=" + single_quoted(fmt::format("{}", fmt::join(statements, "; ")));
 }
 
-// With the first line each reload changes the database, as any reload does before 1.24. PgBouncer then forgets the
-// settings that it reports to new clients, and ends its logins at the server. 1.24 would otherwise free the TLS
-// settings of a handshake that is under way, and crash (its sbuf.c, sbuf_tls_setup).
+// The first line makes each reload count as a change of the database, as any reload does before 1.24. PgBouncer then
+// forgets the settings that it reports to new clients, and aborts its pending connection attempts. 1.24 would otherwise
+// free the TLS settings of a handshake that is under way, and crash (its sbuf.c, sbuf_tls_setup).
 std::string database_lines(std::string_view name, const std::string& target) {
   return fmt::format("{0} = port=1\n{0} = {1}\n", name, target);
 }
@@ -135,8 +135,8 @@ model::HbaField md5_users_refused_by(const model::AdmissionRule& rule, const std
   return refused;
 }
 
-// Roles are HAProxy's business, which asks our health checks: both its ports always lead to a server that fits, so
-// there is nothing to fail over, and nothing to find out by Pgpool-II itself.
+// HAProxy determines the roles, with our health checks. Both its ports always reach a suitable server, so Pgpool-II has
+// nothing to fail over and nothing to detect.
 constexpr std::string_view kPgpoolSettings = R"(
 backend_clustering_mode = 'streaming_replication'
 failover_on_backend_error = off
@@ -210,8 +210,8 @@ std::string pgbouncer_file(const std::string& scope, const PgbouncerTargets& tar
       model::on_one_line(scope), targets.epoch, databases, kPgbouncerSettings, settings, options.port);
 }
 
-// Every line that admits says md5, for the reason given at kPgbouncerSettings. So the users whom a scram-sha-256 line
-// refuses for their MD5 hash get a line of their own.
+// Every line that admits clients uses md5, for the reason given at kPgbouncerSettings. So the users that a
+// scram-sha-256 line would reject for their MD5 hash get a separate `reject` line.
 std::string pgbouncer_hba(const std::vector<model::AdmissionRule>& rules, const std::string& role,
                           const std::string& console_user, const std::set<std::string>& md5_users) {
   std::string lines = fmt::format("# By the follower, from pg_hba of the primary.\nlocal {} {} md5\n",

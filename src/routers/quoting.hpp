@@ -1,4 +1,4 @@
-// Texts of users as parts of files that other programs read.
+// Quotes text from users for files that other programs read.
 #pragma once
 
 #include <string>

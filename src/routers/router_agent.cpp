@@ -33,7 +33,7 @@ class RouterAgent {
     if (what.hba) clients_.emplace(client, *what.hba + ".json", what.clients, what.is_only_for_its_host);
     wanted_.config_names_primary = what.router == RouterKind::kPgbouncer;
     applied_.written.config = text_of_file(what.output);
-    // A site's own command may cost more than a reload.
+    // The user's own --reload command may cost more than a reload, so it is not run for an unchanged file.
     if (!what.is_listed && !what.console) applied_.reloaded = applied_.written;
   }
 
@@ -55,14 +55,14 @@ class RouterAgent {
   bool successor_is_due() { return open_side_.monitor().successor_is_due(); }
 
  private:
-  // Says each trouble once. Returns whether there is none.
+  // Logs each error once. Returns whether the result is a success.
   bool note(const std::string& subject, const model::Result<void>& result) {
     const std::string wrong = result ? "" : result.error();
     if (std::exchange(troubles_[subject], wrong) != wrong && !result) client_.caution("Error: {}", wrong);
     return result.has_value();
   }
 
-  // The server sees only the router, whose keep-alives rest while an answer is on its way: as in
+  // The server sees only the router, which sends no keepalives while a result is unacknowledged. See
   // postgres/health/dead_clients.hpp.
   model::Result<void> end_dead_clients(std::uint16_t port) {
     if (!pooler_ && !may_end_connections()) return {};
@@ -71,7 +71,7 @@ class RouterAgent {
     std::vector<model::HostPort> peers;
     for (const system::SilentPeer& peer : *silent) peers.push_back({peer.address, peer.port});
     if (peers.empty()) return {};
-    client_.tell("ending {} clients whose hosts answer no more, such as {}", peers.size(), peers.front().host);
+    client_.tell("disconnecting {} clients whose hosts are unreachable, such as {}", peers.size(), peers.front().host);
     if (pooler_) return pooler_->console().end_clients_from(peers);
     for (const model::HostPort& peer : peers) {
       if (auto ended = end_connection_from(peer, port); !ended) return ended;
@@ -114,20 +114,20 @@ class RouterAgent {
     if (text) wanted_.files.config = *text;
     note("members", text.transform([](const std::string&) {}));
     if (frees_clients) wanted_.primary = monitor.primary();
-    // An import has closed the other side itself, and its own connections there must stay.
+    // The import has closed the other side itself, and its own connections to that side must stay open.
     if (before != &monitor) applied_.led_to.clear();
   }
 
-  // False: the lines are about to come, and until then clients would be turned away.
+  // Returns false if the lines are expected shortly, and a file without them would reject clients.
   bool learn_admission(ClusterMonitor& monitor, Learnt& learnt) {
     if (!clients_) return true;
-    // The other side of an import does not know of a proxy, and tells it nothing.
+    // The other side of an import does not know of this proxy, and reports no pg_hba for it.
     const auto lines = pooler_ ? pooler_->hba() : &monitor == &monitor_ ? monitor.proxy_hba() : std::nullopt;
     if (lines) note("pg_hba", clients_->take(*lines));
     const bool can_learn = !pooler_ || pooler_->runs();
     if (!clients_->knows_lines() && can_learn && !wanted_.files.config && steady_now() < began_at_ + kForFirstLines)
       return false;
-    // The file of a router that you manage is not replaced by one that would turn all other hosts away.
+    // The file of a router that the user manages is not replaced by one that would reject all other hosts.
     if (!clients_->knows_lines() && !what_.is_listed && what_.clients.empty() && !what_.is_only_for_its_host)
       return note("pg_hba", std::unexpected(std::string(kHbaIsUnknown)));
     const model::Admission& admission = clients_->now(monitor.cluster());
@@ -137,7 +137,8 @@ class RouterAgent {
     model::Result<void> resolved;
     if (!admission.widened.empty()) {
       resolved =
-          std::unexpected(fmt::format("the addresses of {} are not known here, so its line of pg_hba keeps out all",
+          std::unexpected(fmt::format("could not determine the addresses of {} on this host, so the router applies "
+                                      "that pg_hba restriction to all other hosts",
                                       fmt::join(admission.widened, ", ")));
     }
     note("names", resolved);
@@ -158,7 +159,7 @@ class RouterAgent {
 
   model::Result<void> write(const std::string& path, const std::optional<std::string>& text, mode_t mode) {
     auto written = replace_file(path, text.value_or(""), mode);
-    if (written) client_.tell("{} is written", path);
+    if (written) client_.tell("wrote {}", path);
     return written;
   }
 
@@ -168,12 +169,12 @@ class RouterAgent {
     if (pooler_) return perform_in_pooler(*pooler_, order);
     if (order.step == Step::kReload && what_.reload)
       return what_.reload().transform_error(
-          [&](const std::string& why) { return what_.output + " is written, but " + why; });
+          [&](const std::string& why) { return what_.output + " was written, but " + why; });
     for (const model::HostPort& former : order.former_primaries) {
       const auto had_some = end_connections_to(former);
       if (!had_some) return std::unexpected(had_some.error());
       if (*had_some)
-        client_.tell("ending this host's connections to the former primary, {}", model::host_and_port(former));
+        client_.tell("closing this host's connections to the former primary, {}", model::host_and_port(former));
     }
     return {};
   }
@@ -181,7 +182,7 @@ class RouterAgent {
   model::Result<void> perform_in_pooler(FollowedPooler& pooler, const Order& order) {
     PoolerConsole& console = pooler.console();
     const auto after_logins = [&](const char* command) {
-      const bool is_urgent = wanted_.primary != applied_.only_at;  // logins at a lost primary never end
+      const bool is_urgent = wanted_.primary != applied_.only_at;  // attempts to a failed primary never end
       return (is_urgent ? model::Result<void>() : console.await_logins()).and_then([&] {
         return pooler.renew_connections(command);
       });
@@ -209,7 +210,7 @@ class RouterAgent {
     return {};
   }
 
-  // The primary may have changed while no follower ran.
+  // The primary may have changed while no router agent was running.
   std::vector<model::HostPort> other_servers() {
     std::vector<model::HostPort> servers;
     for (const RoutedMember& member : open_side_.monitor().cluster().members) {

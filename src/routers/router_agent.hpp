@@ -1,11 +1,11 @@
-// `generate --follow`: keeps a router's files true, and frees the clients that a change has left stuck.
+// `generate --follow`: keeps a router's files up to date, and disconnects the clients that a change has left stuck.
 #pragma once
 
 #include "routers/following.hpp"
 
 namespace matriarch::routers {
 
-// Until somebody ends it. What is wrong is said once; the last good file stays.
+// Runs until the process is stopped. Each error is logged once, and the last good file is kept.
 [[noreturn]] void follow(Client& client, const Following& what, ClusterMonitor& monitor);
 
 }  // namespace matriarch::routers

@@ -1,4 +1,5 @@
-// vip-manager, as the environment file of its service. Those of Debian's 1.0 have other names for some settings.
+// The configuration of vip-manager, as the environment file of its service. Debian's version 1.0 has other names for
+// some settings.
 #include <fmt/format.h>
 
 #include "model/host_port.hpp"
@@ -9,7 +10,7 @@
 namespace matriarch::routers {
 namespace {
 
-// What is looked at, and what it must say for the address to be here.
+// What vip-manager polls, and the value for which this node holds the address.
 struct Trigger {
   std::string kind, endpoint, key, value;
 };

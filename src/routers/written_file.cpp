@@ -19,7 +19,7 @@ system::SystemResult<void> copy_access(const std::string& from, const struct sta
   constexpr const char* kAccessList = "system.posix_acl_access";
   const system::Fd file(::open(to.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
   if (!file || ::fchown(file.get(), status.st_uid, status.st_gid) != 0)
-    return system::failed("only root or its owner can keep owner and group of", from);
+    return system::failed("only root or the file's owner can preserve the owner and group of", from);
   std::string list(XATTR_SIZE_MAX, '\0');
   const auto size = ::getxattr(from.c_str(), kAccessList, list.data(), list.size());
   if (size > 0 && ::fsetxattr(file.get(), kAccessList, list.data(), static_cast<std::size_t>(size), 0) != 0)

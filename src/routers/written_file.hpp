@@ -10,14 +10,14 @@
 
 namespace matriarch::routers {
 
-// Nothing: it cannot be read.
+// Returns nullopt if the file cannot be read.
 std::optional<std::string> text_of_file(const std::string& path);
 
-// `mode`: of a new file. One that exists, also behind a link, keeps its owner and who may read it; but a text that
-// `mode` hides from others stays hidden from them.
+// `mode` applies to a new file. An existing file, also behind a link, keeps its owner and permissions. But if `mode`
+// denies access to others, they lose their access to the existing file too.
 model::Result<void> replace_file(const std::string& path, const std::string& text, mode_t mode);
 
-// What a follower keeps for its next start. It is written only when its text has changed.
+// A file that a router agent keeps for its next start. It is written only when its text has changed.
 class KeptFile {
  public:
   explicit KeptFile(std::string path, mode_t mode = 0644);

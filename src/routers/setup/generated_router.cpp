@@ -6,7 +6,7 @@
 namespace matriarch::routers {
 namespace {
 
-// The addresses that the primary admits. One that is just starting needs a moment.
+// The addresses that the primary admits. A primary that is just starting needs a moment.
 std::optional<model::HbaLines> hba_of_primary(Client& client, ClusterMonitor& monitor) {
   for (auto wait = client.waiting(std::chrono::seconds(5), model::Milliseconds(200)); wait.again();) {
     if (!monitor.targets(std::nullopt)) continue;
@@ -25,13 +25,14 @@ std::optional<std::vector<model::AdmissionRule>> admission_of_generated(Client& 
   const auto lines = asks_members ? hba_of_primary(client, monitor) : std::nullopt;
   if (!is_pooler && !lines && !what.is_only_for_its_host) {
     if (what.clients.empty()) throw Failure{std::string(kHbaIsUnknown)};
-    client.warn("pg_hba is not known, so HAProxy admits this host and all of --clients, and nobody else");
+    client.warn(
+        "could not get pg_hba from the primary, so HAProxy admits only this host and the networks of --clients");
   }
   if (asks_members) {
     require_no_bypass(client, monitor.cluster().scope, options, lines,
                       {.kind = is_pooler ? model::RouterKind::kPgbouncer : model::RouterKind::kHaproxy,
                        .address = {"", what.port},
-                       .edition = is_pooler ? 1 : model::kRouterEdition,  // the first admits every address
+                       .edition = is_pooler ? 1 : model::kRouterEdition,  // edition 1 admits every address
                        .clients = options.clients});
   }
   if (is_pooler) return std::nullopt;

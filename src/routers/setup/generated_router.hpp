@@ -1,4 +1,4 @@
-// How pg_hba applies to a router of `generate`, which is taken to run on this host. Throws Failure.
+// How pg_hba applies to a router from `generate`, which is assumed to run on this host. Throws Failure.
 #pragma once
 
 #include "routers/following.hpp"
@@ -6,8 +6,8 @@
 
 namespace matriarch::routers {
 
-// Refuses a router that would let in whom pg_hba keeps out. Returns whom HAProxy admits; nothing for PgBouncer, whose
-// file admits every address. Without `makes_calls` no member is asked, and only the options count.
+// Refuses a router that would admit clients that pg_hba rejects. Returns the rules for HAProxy, or nullopt for
+// PgBouncer, whose file admits every address. Without `makes_calls` no member is contacted, and only the options count.
 std::optional<std::vector<model::AdmissionRule>> admission_of_generated(Client& client, ClusterMonitor& monitor,
                                                                         const Following& what,
                                                                         const RouteOptions& options, bool makes_calls);

@@ -35,7 +35,7 @@ PoolerPackage package_of(const std::filesystem::path& program) {
 PoolerProgram examine_pooler(const std::string& path) {
   if (path.empty()) return {};
   const auto version = model::parse_pgbouncer_version(must(host::output_of({path, "--version"})));
-  if (!version) throw Failure{path + " does not tell its version"};
+  if (!version) throw Failure{path + " did not report its version"};
   const PoolerPackage package = package_of(std::filesystem::canonical(path));
   if (model::parse_pgbouncer_version(package.version) != version) return {.version = *version};
   return {*version, package.version, model::backported_fixes(*version, package.changelog)};
@@ -43,13 +43,12 @@ PoolerProgram examine_pooler(const std::string& path) {
 
 void require_whole_pipelines(const PoolerProgram& program) {
   if (program.version == 0 || program.version >= model::kPgbouncerWithPipelines) return;
-  throw Failure{fmt::format(
-      "a transaction pool needs PgBouncer 1.21 or later, and this host has {}.{}. An older one can drop statements of "
-      "a pipeline and commit the others, without an error.\nChoose one:\n"
-      "  install a newer PgBouncer:  Debian 13 has one, and so has PostgreSQL's own package repository (PGDG)\n"
-      "  pool sessions:              --pool session\n"
-      "  accept that:                --risk-partial-pipelines",
-      program.version / 10000, program.version / 100 % 100)};
+  throw Failure{
+      fmt::format("a transaction pool requires PgBouncer 1.21 or later, but this host has {}.{}. Older versions can "
+                  "drop some statements of a pipeline and commit the others, without an error.\nChoose one:\n  install "
+                  "a newer PgBouncer:  from Debian 13, or from PostgreSQL's package repository (PGDG)\n  use a session "
+                  "pool:         --pool session\n  accept the risk:            --risk-partial-pipelines",
+                  program.version / 10000, program.version / 100 % 100)};
 }
 
 }  // namespace matriarch::routers

@@ -22,9 +22,9 @@ namespace json = boost::json;
 using model::PoolMode;
 using model::text_at;
 
-// DROP DATABASE waits 5 s for other sessions, and idle ones take the room of other pools. Each reload, as
-// for a new user, replaces the connections to the server: no session is to end with that. After a restart all clients
-// come at once, and those beyond the backlog would wait for TCP to try again.
+// DROP DATABASE waits 5 s for other sessions, and idle connections take up slots that other pools need. Each reload, as
+// for a new user, replaces the server connections, which must not end any session. After a restart all clients connect
+// at once, and those beyond the backlog would wait for TCP to retry.
 constexpr std::string_view kPoolerFile =
     R"(; By `matriarch route pgbouncer`, which writes it anew. Settings of your own: {site}
 [pgbouncer]
@@ -45,23 +45,24 @@ admin_users = {admin}
 {more}%include {site}
 )";
 
-// After SIGINT it takes no new client, and waits for the open transactions. From 1.23 on, SIGTERM waits for every
-// client.
+// After SIGINT, PgBouncer accepts no new client, and waits for the open transactions. From 1.23 on, SIGTERM waits for
+// every client.
 constexpr const char* kOfPoolerUnit = "ExecReload=/bin/kill -HUP $MAINPID\nKillSignal=SIGINT\nTimeoutStopSec=1\n";
 
 std::string settings_for(int version, PoolMode pool) {
-  // Some drivers send extra_float_digits. With it among the ignored, anybody can make 1.20 to 1.26.0 spin
+  // Some drivers send extra_float_digits. If it is in ignore_startup_parameters, anybody can make 1.20 to 1.26.0 spin
   // (CVE-2026-107349).
   std::string lines = version >= 12000 ? "track_extra_parameters = IntervalStyle, extra_float_digits\n"
                                        : "ignore_startup_parameters = extra_float_digits\n";
-  // Only max_db_connections bounds a pool of sessions. With this size it ends each old connection when it is free.
+  // Only max_db_connections limits a session pool. With this size, PgBouncer closes each old connection when it is
+  // free.
   if (pool == PoolMode::kSession) lines += "default_pool_size = 100000000\n";
-  // 1.21 does not notice that the reset has dropped them.
+  // 1.21 does not notice that the reset has dropped the prepared statements.
   if (pool == PoolMode::kTransaction && version >= 12200) lines += "max_prepared_statements = 200\n";
   return lines;
 }
 
-// The last line of the site's that sets it; empty: none does.
+// The value from the last line in site.ini that sets `name`, or empty if no line does.
 std::string setting_of_site(const RouterService& service, const std::string& name) {
   const std::regex setting("\\s*" + name + "\\s*=\\s*(\\S*)\\s*");
   std::string value;
@@ -82,7 +83,8 @@ std::string authority_in(const std::string& chain) {
   return chain.substr(std::min(chain.find("-----END"), chain.size()));
 }
 
-// `offered`: a new one. After a renewal or a total loss the authority is another.
+// `offered`: a newly issued certificate. After a secret rotation, or the loss of the whole cluster, its CA is
+// different.
 bool has_fitting_certificate(const RouterService& service, const node_files::TlsNames& names,
                              const std::string& offered, model::WallTime now) {
   const std::string chain = service.read("server.crt");
@@ -97,24 +99,24 @@ bool has_fitting_certificate(const RouterService& service, const node_files::Tls
 // Patroni, and so was left out.
 bool change_lists(const PoolerSetup& setup, json::object arguments, const char* what) {
   const client::MemberSteps& members = setup.members;
-  if (host::is_pod_of_chart(members.client.environment())) return true;  // their files follow the values
+  if (host::is_pod_of_chart(members.client.environment())) return true;  // the Pods' files come from the chart's values
   arguments["only_looks"] = setup.changes.is_dry_run();
   for (const auto& [name, api_url] : members.api_urls) {
     const json::object result = members.run_on(name, "list-pooler", arguments);
     if (result.at("changed") == true) setup.changes.note(fmt::format("{} matriarch.pgbouncer of {}", what, name));
     if (setup.changes.is_dry_run()) continue;
-    // Always: an earlier command may have ended between the two.
+    // Always reload: an earlier command may have been interrupted between the edit and the reload.
     const auto answer = members.client.call({.api_url = api_url, .method = "POST", .endpoint = "reload"});
     if (!answer || answer->status >= 300)
-      throw Failure{fmt::format("{} has not read its file again: {}", name, describe(answer))};
+      throw Failure{fmt::format("could not reload the configuration of {}: {}", name, describe(answer))};
   }
   const auto view = members.client.read(members.cluster);
   bool are_all_told = true;
   for (const auto& [name, entry] : view->roster.entries) {
     if (entry.is_removed() || entry.conn_url.empty() || members.api_urls.contains(name.text)) continue;
     const bool runs_patroni = view->find(name) != nullptr && !view->find(name)->runs_matriarch();
-    members.client.warn("{} does not run{}: repeat this command when it {}", name.text,
-                        runs_patroni ? " Matriarch" : "", runs_patroni ? "does" : "is back");
+    members.client.warn("{} is not running{}. Repeat this command when it {}", name.text,
+                        runs_patroni ? " Matriarch" : "", runs_patroni ? "runs Matriarch" : "is back");
     are_all_told = false;
   }
   return are_all_told;
@@ -125,7 +127,8 @@ PoolerMemory memory_of(const RouterService& service) {
   return model::decode<PoolerMemory>(model::read_json_object(kept.value_or("")));
 }
 
-// The login on which all others depend works, and the follower has seen PgBouncer load what it gives.
+// Waits until PgBouncer's own role, on which all other logins depend, can connect, and the router agent has seen
+// PgBouncer load the users.
 void await_users(Client& client, const RouterService& service, std::uint16_t port, const PoolerLogin& role) {
   const auto session = session_for_users(client, service.run_directory(), port, role);
   std::string failure;
@@ -136,11 +139,11 @@ void await_users(Client& client, const RouterService& service, std::uint16_t por
         system::exists(service.followed_file("hba.json")))
       return;
     failure = !users        ? users.error()
-              : !users->hba ? "its pg_hba.conf has an error, or has changed since the last reload"
-                            : "its follower does not load the users";
+              : !users->hba ? "the primary's pg_hba.conf has an error, or has changed since the last reload"
+                            : "the router agent has not loaded the users";
   }
-  throw Failure{
-      fmt::format("PgBouncer does not get into the primary: {}\nMore: journalctl -u '{}*'", failure, service.name())};
+  throw Failure{fmt::format("PgBouncer cannot log in to the primary: {}\nFor details: journalctl -u '{}*'", failure,
+                            service.name())};
 }
 
 Words members_without_guard(const client::MemberSteps& members) {
@@ -148,7 +151,7 @@ Words members_without_guard(const client::MemberSteps& members) {
   for (const auto& member : members.api_urls) {
     json::object told;
     const std::string failure = failure_of([&] { told = members.run_on(member.first, "describe-for-routers", {}); });
-    // Nothing can be set up without the primary, and a refused login is no missing library.
+    // Nothing can be set up without the primary, and rejected credentials must not be reported as a missing module.
     if (!failure.empty() && member.first == members.primary) throw Failure{failure};
     if (!model::flag_at(told, "guards_pools"))
       names.push_back(failure.empty() ? member.first : fmt::format("{} ({})", member.first, failure));
@@ -172,25 +175,26 @@ bool PoolerSetup::choose_pool(const RouteOptions& options, const RouterService& 
   const auto of_site = model::parse_pool_mode(setting_of_site(service, "pool_mode"));
   if (of_site && asked && of_site != asked)
     throw Failure{
-        fmt::format("{} has pool_mode = {}: take that out first", service.file("site.ini"), to_text(*of_site))};
+        fmt::format("{} sets pool_mode = {}. Remove that line first", service.file("site.ini"), to_text(*of_site))};
   router.pool = asked.value_or(of_site.value_or(router.pool));
   router.may_be_unguarded = router.pools_transactions() && (router.may_be_unguarded || options.risks_state);
   if (!router.pools_transactions() || router.may_be_unguarded) return true;
   const Words lacking = members_without_guard(members);
   if (lacking.empty()) return true;
   const std::string danger = fmt::format(
-      "the library that guards a transaction pool is not loaded on {}. Without it, a client's SET ROLE or search_path "
-      "ends with its transaction, and no error says so",
+      "the matriarch_commits module, which guards a transaction pool, is not loaded on {}. Without it, a client's SET "
+      "ROLE or search_path is lost at the end of the transaction, without an error",
       fmt::join(lacking, ", "));
   const std::string choices = fmt::format(
-      "Choose one:\n  pool sessions:     {0} route pgbouncer --pool session\n"
-      "  load the library:  {0} rolling-restart, with matriarch.protect_commits on and this version on all nodes\n"
-      "  accept that:       {0} route pgbouncer --pool transaction --risk-lost-session-state",
+      "Choose one:\n  use a session pool:  {0} route pgbouncer --pool session\n  load the module:     {0} "
+      "rolling-restart, with matriarch.protect_commits on and this version on all nodes\n  accept the risk:     {0} "
+      "route pgbouncer --pool transaction --risk-lost-session-state",
       members.client.invocation());
   if (asked || !is_listed) throw Failure{fmt::format("{}.\nNothing was changed. {}", danger, choices)};
   members.client.warn(
-      "the library that guards a transaction pool is not loaded on {}. So this pool does not reset its "
-      "sessions, and a client's settings pass to the next. `status` says RISK until you have chosen. {}",
+      "the matriarch_commits module, which guards a transaction pool, is not loaded on {}. This pool therefore does "
+      "not reset its sessions, and one client's settings pass to the next. `status` reports RISK until you fix this. "
+      "{}",
       fmt::join(lacking, ", "), choices);
   return false;
 }
@@ -203,14 +207,14 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
   router.fixes = installed.fixes;
   if (service.is_in_pod() && version < 12400) {
     throw Failure{
-        "before 1.24, PgBouncer leaves its clients waiting for a lost primary, and a Pod may not end their "
-        "connections. Build the image with --postgresql 17 or 15,17"};
+        "PgBouncer before 1.24 leaves its clients waiting for a failed primary, and a Pod is not allowed to close "
+        "their connections. Build the image with --postgresql 17 or 15,17"};
   }
   const OwnLogins kept = own_logins_in(service.read("users"));
-  // After a renewal of the secrets a copy of this host's files must be of no use.
+  // After a secret rotation, a copy of this host's files must be useless.
   const std::string password = kept_or_new(has_new_authority ? "" : kept.role.password);
   const std::string key = must(node_files::make_key());
-  auto all_names = node_files::hosts_in(service.read("server.crt"));  // those of earlier commands stay
+  auto all_names = node_files::hosts_in(service.read("server.crt"));  // keep the names from earlier commands
   all_names.insert(all_names.end(), names.begin(), names.end());
   json::object asked{{"host", router.host_name()},
                      {"role", router.role()},
@@ -219,24 +223,26 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
                      {"request", must(node_files::make_request(key))},
                      {"tls_names", fmt::format("{}", fmt::join(all_names, ","))}};
   json::object given = members.run_on(members.primary, "admit-pooler", asked);
-  // The primary's version decides which function it gets. During a rolling upgrade a pooler must still start.
+  // The primary's version decides which edition of the function the pooler gets. A pooler must still start during a
+  // rolling upgrade.
   router.edition = std::min(router.edition, model::field_at<int>(given, "edition"));
   if (!router.follows_hba())
-    throw Failure{fmt::format("{} runs an earlier version of Matriarch: upgrade the nodes first", members.primary)};
+    throw Failure{fmt::format("{} runs an earlier version of Matriarch. Upgrade the nodes first", members.primary)};
   const std::string role = text_at(given, "role");
   if (given.at("changed") == true) {
     asked["only_looks"] = false;
-    changes.make(
-        fmt::format("give the role {} the function matriarch.users, in the database {}", role, model::kPoolers),
-        [&] { given = members.run_on(members.primary, "admit-pooler", asked); });
+    changes.make(fmt::format("set up the role {} with access to the function matriarch.users, in the database {}", role,
+                             model::kPoolers),
+                 [&] { given = members.run_on(members.primary, "admit-pooler", asked); });
   }
 
   const bool has_console = given.contains("console_user");
-  if (!has_console && service.is_in_pod()) throw Failure{members.primary + " does not know of its poolers yet"};
+  if (!has_console && service.is_in_pod())
+    throw Failure{members.primary + " has no PgBouncer in its configuration yet"};
   const std::string admin = has_console ? text_at(given, "console_user") : "matriarch_console";
   const std::string admin_password =
       has_console ? text_at(given, "console_password") : kept_or_new(kept.console.password);
-  if (admin_password.empty()) throw Failure{"matriarch.pgbouncer has no password: give it one on every member"};
+  if (admin_password.empty()) throw Failure{"matriarch.pgbouncer has no password. Set one on every member"};
   service.write("users", line_of_users(role, password) + line_of_users(admin, admin_password));
   std::string more = settings_for(version, router.pool);
   router.has_tls = given.contains("certificate");
@@ -245,19 +251,21 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
       service.write("server.key", key);
       service.write("server.crt", text_at(given, "certificate"));
     }
-    // Without an authority named, each RELOAD reads all of the system's, while clients wait for the new primary.
+    // Without a CA file, each RELOAD reads all of the system's CA certificates, while clients wait for the new primary.
     more += fmt::format(
         "client_tls_sslmode = require\nclient_tls_key_file = {0}\nclient_tls_cert_file = {1}\nclient_tls_ca_file = "
         "{1}\n",
         service.file("server.key"), service.file("server.crt"));
   } else if (!has_own_certificate(service)) {
     members.client.warn(
-        "this cluster has no authority of its own. Clients get TLS once {} has client_tls_sslmode, "
-        "client_tls_key_file and client_tls_cert_file. Until then a hostssl line of pg_hba admits nobody through it",
+        "this cluster has no CA of its own. For TLS to clients, set client_tls_sslmode, client_tls_key_file and "
+        "client_tls_cert_file in {}. Until then, hostssl lines in pg_hba admit no client through PgBouncer",
         service.file("site.ini"));
   }
   if (service.read("site.ini").empty())
-    service.write("site.ini", "; Settings of your own, without [pgbouncer]. They win over the others.\n");
+    service.write(
+        "site.ini",
+        "; Put your own settings here, without a [pgbouncer] header. They override the generated settings.\n");
   service.write(
       "pgbouncer.ini",
       fmt::format(kPoolerFile, fmt::arg("site", service.file("site.ini")),
@@ -269,7 +277,7 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
       .router = {program.empty() ? "pgbouncer" : program, service.file("pgbouncer.ini")},
       .agent = {"--console", service.run_directory(), "--users", service.followed_file("users"), "--own-users",
                 service.file("users")},
-      // A reload would not apply these. With them in its unit, a change restarts it.
+      // A reload would not apply these. Because they appear in the unit file, a change restarts PgBouncer.
       .of_router = fmt::format("# Pool: {}. Listens at: {}. Version: {} {}\n{}", to_text(router.pool),
                                router.listen.empty() ? "*" : router.listen, version, router.package, kOfPoolerUnit),
       .agent_ends_connections = version < 12400};
@@ -284,7 +292,7 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
                 {"port", router.address.port},
                 {"username", admin},
                 {"password", admin_password}},
-               "add it to");
+               "add PgBouncer to");
 
   if (!changes.is_dry_run()) await_users(members.client, service, router.address.port, {role, password});
 }
@@ -297,17 +305,19 @@ bool PoolerSetup::gets_users(const RouterService& service, std::uint16_t port) c
 }
 
 bool PoolerSetup::unlist(const model::HostPort& address) const {
-  return change_lists(*this, {{"address", address.host}, {"port", address.port}, {"remove", true}}, "take it out of");
+  return change_lists(*this, {{"address", address.host}, {"port", address.port}, {"remove", true}},
+                      "remove PgBouncer from");
 }
 
 void PoolerSetup::drop_login(const model::Router& router) const {
   if (!members.api_urls.contains(members.primary)) {
-    return members.client.warn("the primary runs Patroni, so its role stays: DROP ROLE \"{}\"", router.role());
+    return members.client.warn("the primary runs Patroni, so PgBouncer's role was not dropped. Run: DROP ROLE \"{}\"",
+                               router.role());
   }
   const json::object arguments{
       {"host", router.host_name()}, {"role", router.role()}, {"only_looks", changes.is_dry_run()}};
   if (members.run_on(members.primary, "dismiss-pooler", arguments).at("changed") == true)
-    changes.note("drop its role, and with the last one the database matriarch_pgbouncer");
+    changes.note("drop PgBouncer's role and, if it is the last one, the database matriarch_pgbouncer");
 }
 
 }  // namespace matriarch::routers

@@ -1,5 +1,5 @@
-// PgBouncer as `matriarch route` sets it up: its files here, and its login, certificate and place in the cluster.
-// Everything throws Failure.
+// PgBouncer as `matriarch route` sets it up: its files on this host, and its role, certificate and registration in the
+// cluster. Everything throws Failure.
 #pragma once
 
 #include "client/operations/member_steps.hpp"
@@ -14,24 +14,23 @@ struct PoolerSetup {
   const client::MemberSteps& members;
   client::Changes& changes;
 
-  // Notes the pool in `router`. Returns whether it may reset each transaction's session: the servers have the guard,
-  // or an operator has accepted that they have none.
+  // Records the pool mode in `router`. Returns whether PgBouncer may reset the session after each transaction: either
+  // the servers have the guard, or the user has accepted that they do not.
   bool choose_pool(const RouteOptions& options, const RouterService& service, bool is_listed,
                    model::Router& router) const;
-  // Notes in `router` whether it has TLS. `is_guarded`: as choose_pool() has returned.
+  // Records in `router` whether it has TLS. `is_guarded`: the result of choose_pool().
   void set_up(RouterService& service, const std::string& program, model::Router& router,
               const node_files::TlsNames& names, bool is_guarded, bool has_new_authority) const;
-  // Whether its own login gets the users, through it.
+  // Whether PgBouncer's own role can read the users through PgBouncer.
   bool gets_users(const RouterService& service, std::uint16_t port) const;
-  // The members no longer pause it.
-  // False: a member is down, and still has it.
+  // Stops the members from pausing this PgBouncer. Returns false if a member is down, and so still lists it.
   bool unlist(const model::HostPort& address) const;
   void drop_login(const model::Router& router) const;
 };
 
-// As its follower has last seen them; 0: it has not.
+// The server's connections for ordinary users, as the router agent last saw them. 0 if unknown.
 std::int64_t connections_of_server(const RouterService& service);
-// The site has given PgBouncer one, in site.ini.
+// Whether the user has given PgBouncer a certificate in site.ini.
 bool has_own_certificate(const RouterService& service);
 
 }  // namespace matriarch::routers

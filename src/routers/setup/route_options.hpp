@@ -1,4 +1,4 @@
-// What `route` was asked for, as it was typed.
+// The arguments of `route`, as they were typed.
 #pragma once
 
 #include <optional>

@@ -24,7 +24,8 @@ std::string indented(const auto& lines) {
 void judge_trust(Client& client, const client::RouterObjections& against, const model::HbaLines& accepted,
                  bool is_risked, Router& router) {
   for (const auto& [line, members] : against.perhaps_trusting) {
-    client.warn("pg_hba of {} has '{}'. If that is this host, {}", fmt::join(members, ", "), line, against.danger);
+    client.warn("pg_hba on {} has the line '{}'. If it matches this host, {}", fmt::join(members, ", "), line,
+                against.danger);
   }
   Words lines;
   for (const auto& [line, members] : against.trusting) {
@@ -34,12 +35,13 @@ void judge_trust(Client& client, const client::RouterObjections& against, const 
   }
   if (lines.empty()) return;
   const std::string danger =
-      fmt::format("pg_hba trusts this host's address, and every client of {} would come from there. So {}:{}",
+      fmt::format("pg_hba trusts this host's address, and every client of {} would connect from that address. So {}:{}",
                   router.title(), against.danger, indented(lines));
   if (!is_risked) {
-    throw Failure{fmt::format(
-        "{}\nNothing was changed. Take that out with `{} hba remove`, or insist with --risk-logins-without-password",
-        danger, client.invocation())};
+    throw Failure{
+        fmt::format("{}\nNothing was changed. Remove these lines with `{} hba remove`, or accept the risk with "
+                    "--risk-logins-without-password",
+                    danger, client.invocation())};
   }
   client.warn("{}", danger);
 }
@@ -50,20 +52,21 @@ void judge_bypasses(Client& client, const client::RouterObjections& against, con
   Words fresh = router.bypasses;
   std::erase_if(fresh, [&](const std::string& one) { return std::ranges::contains(accepted, one); });
   if (fresh.empty()) return;
-  const std::string danger =
-      fmt::format("{}. So these would get in through {}, though pg_hba keeps them out:{}",
-                  router.is_pooler() ? "This file does not apply pg_hba, and the server sees only PgBouncer's address"
-                                     : "HAProxy sees only a client's address, and the server only HAProxy's",
-                  router.title(), indented(fresh));
+  const std::string danger = fmt::format(
+      "{}. These clients could therefore connect through {}, although pg_hba rejects them:{}",
+      router.is_pooler() ? "This configuration does not enforce pg_hba, and the server sees only PgBouncer's address"
+                         : "HAProxy sees only a client's address, and the server sees only HAProxy's address",
+      router.title(), indented(fresh));
   if (!is_risked) {
-    throw Failure{danger +
-                  "\nNothing was changed. Take `route pgbouncer`, which sees users and databases; or give this host's "
-                  "address no more than its clients have; or insist with --risk-bypassing-hba"};
+    throw Failure{
+        danger +
+        "\nNothing was changed. Use `route pgbouncer`, which can check users and databases; or give this host's "
+        "address no more access in pg_hba than its clients have; or accept the risk with --risk-bypassing-hba"};
   }
   client.warn("{}", danger);
 }
 
-// The addresses of present clients for which no line and no option speaks.
+// The addresses of currently connected clients that no line and no option admits.
 Words clients_kept_out(const Router& router, const model::HbaLines& lines) {
   model::Surroundings surroundings;
   Words own = host::own_addresses();
@@ -86,10 +89,11 @@ Words clients_kept_out(const Router& router, const model::HbaLines& lines) {
 void confirm_exclusions(Client& client, const RouteOptions& options, const Words& excluded, const Router& router) {
   if (excluded.empty()) return;
   client.caution(
-      "From now on {} admits only whom pg_hba admits, and its own host. That excludes:{}\nTo admit more, repeat "
-      "this with --clients NETWORK.",
+      "From now on, {} admits only the clients that pg_hba admits, and those on its own host. This excludes:{}\nTo "
+      "admit more clients, repeat this command with --clients NETWORK.",
       router.title(), indented(excluded));
-  if (!options.force && !client.is_dry_run() && !client.confirm("Exclude them?")) throw Failure{"nothing was changed"};
+  if (!options.force && !client.is_dry_run() && !client.confirm("Exclude these clients?"))
+    throw Failure{"nothing was changed"};
 }
 
 // A change of pg_hba is written a moment before its reload.
@@ -110,19 +114,21 @@ void require_known_rules(Client& client, const client::RouterObjections& against
         member, doubt, client.invocation())};
   }
   if (against.with_unread_files.empty()) return;
-  client.warn("the files that pg_hba includes were not checked on {}: PostgreSQL is down, or Matriarch is older there",
-              fmt::join(against.with_unread_files, ", "));
+  client.warn(
+      "could not check the files that pg_hba includes on {}: PostgreSQL is down there, or Matriarch is an earlier "
+      "version",
+      fmt::join(against.with_unread_files, ", "));
 }
 
 void require_known_addresses(const client::RouterObjections& against, const Router& router) {
   if (against.widened.empty()) return;
-  throw Failure{fmt::format(
-      "{} cannot know which addresses these lines keep out:{}\nNothing was changed. Write them with addresses, or "
-      "name its clients with --clients NETWORK",
-      router.title(), indented(against.widened))};
+  throw Failure{
+      fmt::format("{} cannot determine which addresses these pg_hba lines reject:{}\nNothing was changed. Rewrite the "
+                  "lines with IP addresses, or list the router's clients with --clients NETWORK",
+                  router.title(), indented(against.widened))};
 }
 
-// Those from which nobody gets in.
+// The addresses from which no user is admitted.
 std::set<std::string> excluded_addresses(const model::HbaLines& of_proxy) {
   std::set<std::string> excluded;
   for (const model::HbaRule& rule : model::parse_hba(of_proxy)) {
@@ -130,13 +136,13 @@ std::set<std::string> excluded_addresses(const model::HbaLines& of_proxy) {
     if (rule.method == "reject") excluded.insert("any user from " + rule.host.text);
     if (is_everywhere) return excluded;
   }
-  excluded.insert("any user from a host that no line admits");
+  excluded.insert("any user from a host that no pg_hba line admits");
   return excluded;
 }
 
 }  // namespace
 
-// A member's own name often leads to 127.0.1.1 on its host, and then the router comes from 127.0.0.1.
+// On a member's host, its own name often resolves to 127.0.1.1, and the router then connects from 127.0.0.1.
 void note_sources(Client& client, const std::string& cluster, Router& router) {
   for (const auto& member : routed_members(*client.read(cluster), cluster).members) {
     const auto source = source_towards(client.io(), member.postgres);
@@ -156,7 +162,7 @@ void require_no_bypass(Client& client, const std::string& cluster, const RouteOp
   router.address.host = router.sources.empty() ? "127.0.0.1" : router.sources.begin()->second;
   client::RouterObjections against = client::objections_to(router, hba);
   if (hba.members.empty()) {
-    client.warn("pg_hba was not checked for trust, or for lines that concern single users or databases: {}",
+    client.warn("could not check pg_hba for trust lines, or for lines about individual users or databases: {}",
                 silent.empty() ? failure : silent.begin()->second);
     if (router.is_pooler())
       against.bypasses =
@@ -177,7 +183,7 @@ void require_fitting_hba(Client& client, const std::string& cluster, const Route
   require_known_rules(client, against);
   judge_trust(client, against, trusted, options.risks_trust, router);
   if (!against.refusal.empty()) {
-    throw Failure{fmt::format("{}\nNothing was changed. First: {} hba add --first '{}'", against.refusal,
+    throw Failure{fmt::format("{}\nNothing was changed. First run: {} hba add --first '{}'", against.refusal,
                               client.invocation(), against.remedy)};
   }
   require_known_addresses(against, router);

@@ -55,14 +55,14 @@ void set_up_haproxy(RouterService& service, std::string program, const Router& r
   service.run(units, router);
 }
 
-// The follower keeps the lines of pg_hba in a file, once the primary has told them.
+// The router agent keeps the lines of pg_hba in a file, once the primary has reported them.
 void await_primary_behind(Client& client, const RouterService& service, const Router& router) {
   using namespace std::chrono_literals;
   const std::uint16_t port = router.address.port;
   const auto address = boost::asio::ip::make_address(router.listen.empty() ? "127.0.0.1" : router.listen);
   for (auto wait = client.waiting(10s, 100ms); wait.again() && !system::exists(service.followed_file("hba.json"));) {
   }
-  // HAProxy takes all servers for good until it has asked them.
+  // HAProxy considers all servers to be up until it has checked them.
   constexpr int kAnswersInARow = 4;
   int answers = 0;
   for (auto wait = client.waiting(10s, 200ms); wait.again();) {
@@ -76,12 +76,12 @@ void await_primary_behind(Client& client, const RouterService& service, const Ro
     if (system::exists(service.followed_file("hba.json")) || !router.clients.empty() || router.is_only_for_its_host())
       return;
     throw Failure{
-        "the primary does not tell its pg_hba, so HAProxy would admit no other host. Upgrade the nodes first, "
-        "or name the clients with --clients NETWORK"};
+        "the primary does not report its pg_hba, so HAProxy would reject all other hosts. Upgrade the nodes first, or "
+        "list the clients with --clients NETWORK"};
   }
   throw Failure{
-      fmt::format("port {} leads to no primary. This host must reach PostgreSQL and the REST API of each node. More: "
-                  "journalctl -u {}",
+      fmt::format("could not reach a primary through port {}. This host must be able to reach PostgreSQL and the REST "
+                  "API on each node. For details: journalctl -u {}",
                   port, service.name())};
 }
 
@@ -98,13 +98,13 @@ void unlist_router(const PoolerSetup& pooler, Router router, bool is_listed) {
   const boost::json::object leaving{
       {"program", to_text(router.kind)},
       {"leaving", boost::json::object{{"host", router.address.host}, {"port", router.address.port}}}};
-  pooler.changes.make("take it out of matriarch.routers", [&] {
+  pooler.changes.make("remove the router from matriarch.routers", [&] {
     write_entry(client, pooler.members.cluster, router.name, is_forgotten ? boost::json::value() : leaving);
   });
 }
 
-// A host's first pool of sessions is "pgbouncer". So is the pool of transactions that version 0.4.0 has set up, until
-// it is told to pool sessions on its port.
+// A host's first session pool is named "pgbouncer". So is a transaction pool that version 0.4.0 has set up, until it is
+// told to pool sessions on its port.
 std::string choose_way(const RouteOptions& options, const std::string& host, const std::vector<Router>& listed) {
   if (options.way() != "pgbouncer") return options.way();
   const auto find = [&](const std::string& way) { return std::ranges::find(listed, host + "-" + way, &Router::name); };
@@ -119,7 +119,7 @@ std::string choose_way(const RouteOptions& options, const std::string& host, con
   return pool == "session" && !is_beside_first ? "pgbouncer" : further;
 }
 
-// By which the cluster knows this host; empty: it has no such router.
+// The name by which the cluster knows this host, or empty if the host has no such router.
 std::string name_of_this_host(Client& client, client::Changes& changes, const std::string& cluster,
                               const std::string& kind) {
   for (const char* further : {"", "_transaction", "_session"}) {
@@ -139,16 +139,16 @@ void choose_address(const RouteOptions& options, const RouterService& service, b
     router.listen = options.listen == "all" || options.listen == "0.0.0.0" ? ""
                     : options.listen == "localhost"                        ? "127.0.0.1"
                                                                            : *options.listen;
-  // The members ask and pause it, so they must reach it where it listens.
+  // The members query and pause the router, so they must be able to reach the address on which it listens.
   const bool is_at_one = !router.listen.empty() && !router.is_only_for_its_host();
   if (is_at_one && (!std::ranges::contains(host::own_addresses(), router.listen) ||
                     options.address.value_or(router.listen) != router.listen))
-    throw Failure{fmt::format("--listen {} must be an address of this host, and the one of --address", router.listen)};
+    throw Failure{fmt::format("--listen {} must be an address of this host, and the same as --address", router.listen)};
   if (options.address || !is_listed || is_at_one)
     router.address.host = is_at_one ? router.listen : must(node_files::address_of_this_host(options.address));
   if (is_listed && before != router.address)
-    throw Failure{
-        fmt::format("{} is set up at {}: to move it, --remove it first", router.name, model::host_and_port(before))};
+    throw Failure{fmt::format("{} is already set up at {}. To move it, remove it first with --remove", router.name,
+                              model::host_and_port(before))};
   if (is_listed || !has_port || system::exists(service.followed_file())) return;
   service.require_free(router.address.port);
   if (!router.is_pooler()) service.require_free(router.address.port + 1);
@@ -160,10 +160,10 @@ void confirm_sessions(Client& client, const RouteOptions& options, const RouterS
   const auto clients = std::ssize(must(clients_of_port(router.address.port)));
   const std::int64_t room = connections_of_server(service);
   client.caution(
-      "{} pools transactions, and will pool sessions. Each of its clients, {} now, then needs one of the server's "
-      "{} connections. For a session pool beside it, add --port {} instead.",
+      "{} is a transaction pool, and will become a session pool. Each of its clients (currently {}) will then need one "
+      "of the server's {} connections. To add a session pool next to it instead, pass --port {}.",
       router.title(), clients, room, router.address.port + 1);
-  if (2 * clients > room && !options.force && !client.is_dry_run() && !client.confirm("Replace it?"))
+  if (2 * clients > room && !options.force && !client.is_dry_run() && !client.confirm("Replace the transaction pool?"))
     throw Failure{"nothing was changed"};
 }
 
@@ -190,15 +190,15 @@ void start_router(const PoolerSetup& pooler, const RouteOptions& options, bool i
   }
 }
 
-// The primary tells its pg_hba only while a router is listed. So HAProxy is listed first, and a new one that does not
-// work goes again: it must not serve where `status` does not look.
+// The primary reports its pg_hba only while a router is listed. So HAProxy is listed first, and a new one that does not
+// work is removed again: it must not serve clients without `status` checking it.
 void start_and_list(const PoolerSetup& pooler, const RouteOptions& options, bool is_guarded, RouterService& service,
                     const std::optional<Router>& listed, Router& router) {
   const auto list = [&] {
     if (router == listed) return;
-    pooler.changes.make(listed ? "renew its entry in matriarch.routers" : "add it to matriarch.routers", [&] {
-      write_entry(pooler.members.client, pooler.members.cluster, router.name, model::entry_of(router));
-    });
+    pooler.changes.make(
+        listed ? "update the router's entry in matriarch.routers" : "add the router to matriarch.routers",
+        [&] { write_entry(pooler.members.client, pooler.members.cluster, router.name, model::entry_of(router)); });
   };
   if (listed || router.kind != RouterKind::kHaproxy) {
     start_router(pooler, options, is_guarded, service, listed, router);
@@ -224,7 +224,7 @@ std::pair<std::string, std::string> way_through(Client& client, const std::strin
             fmt::format("For JDBC: {} dsn --via direct --for jdbc\n", client.invocation())};
   }
   return {fmt::format("host={} port={}", at.host, at.port),
-          router.is_pooler() ? "" : fmt::format("For reading: host={} port={}\n", at.host, at.port + 1)};
+          router.is_pooler() ? "" : fmt::format("Read-only: host={} port={}\n", at.host, at.port + 1)};
 }
 
 }  // namespace
@@ -233,7 +233,8 @@ std::pair<std::string, std::string> route_by_service(Client& client, const Route
                                                      client::Changes& changes) {
   const std::string cluster = client.cluster_name(std::nullopt), kind = options.way();
   if (!host::is_plain_name(cluster))
-    throw Failure{fmt::format("no service can be named after the cluster '{}': use `generate {}`", cluster, kind)};
+    throw Failure{fmt::format(
+        "the cluster name '{}' cannot be used in the name of a service. Use `generate {}` instead", cluster, kind)};
   const client::MemberSteps members = client::MemberSteps::running(client, cluster);
   const std::string own_name = name_of_this_host(client, changes, cluster, kind);
   const std::string host = options.name.value_or(own_name.empty() ? host::host_name() : own_name);
@@ -247,17 +248,17 @@ std::pair<std::string, std::string> route_by_service(Client& client, const Route
   if (way == "pgbouncer_transaction") before.pool = PoolMode::kTransaction;
   if (is_listed) others.erase(found);
 
-  // Two hosts may have one short name, and would take each other's login.
+  // Two hosts may have the same short name, and would overwrite each other's credentials.
   const bool is_here =
       host == own_name || (service.is_in_pod() && !options.removes) ||
       (own_name.empty() && (!is_listed || std::ranges::contains(host::own_addresses(), before.address.host)));
   if (!is_here && !(options.removes && options.name)) {
-    if (!own_name.empty())
-      throw Failure{fmt::format("the router of this host is named {}: leave --name out", own_name)};
-    throw Failure{fmt::format(
-        "{} is the router at {}. Give this host another --name; or, if that one is gone: route {} --remove --name {}",
-        before.name, before.address.port == 0 ? before.address.host : model::host_and_port(before.address),
-        before.route_words(), host)};
+    if (!own_name.empty()) throw Failure{fmt::format("this host's router is named {}. Omit --name", own_name)};
+    throw Failure{
+        fmt::format("{} is already the name of the router at {}. Give this host another name with --name or, if that "
+                    "router is gone, run: route {} --remove --name {}",
+                    before.name, before.address.port == 0 ? before.address.host : model::host_and_port(before.address),
+                    before.route_words(), host)};
   }
   if (options.removes) {
     unlist_router(pooler, before, is_listed);
@@ -265,13 +266,13 @@ std::pair<std::string, std::string> route_by_service(Client& client, const Route
     if (before.is_pooler()) pooler.drop_login(before);
     for (const Router& other : others) {
       if (before.is_pooler() && other.is_pooler() && other.host_name() == host)
-        client.tell("{} stays. To remove that too, add --pool {}", other.title(), to_text(other.pool));
+        client.tell("{} was not removed. To remove it too, add --pool {}", other.title(), to_text(other.pool));
     }
     return {};
   }
 
   Router router = before;
-  if (service.is_in_pod() && is_listed) {  // it repeats this command, and each step is a line of the audit log
+  if (service.is_in_pod() && is_listed) {  // a Pod repeats this command, and each step adds to the audit log
     note_sources(client, cluster, router);
     if (router == before && !router.is_outdated() && pooler.gets_users(service, router.address.port)) return {};
   }
@@ -282,7 +283,9 @@ std::pair<std::string, std::string> route_by_service(Client& client, const Route
   std::erase(router.clients, "none");
   choose_address(options, service, is_listed, router);
   if (router.is_only_for_its_host() && !router.clients.empty())
-    throw Failure{"on a loopback address it has no clients of other hosts: give --listen all, or --clients none"};
+    throw Failure{
+        "a router that listens on a loopback address cannot have clients on other hosts. Use --listen all, or "
+        "--clients none"};
   const bool is_guarded = router.is_pooler() && pooler.choose_pool(options, service, is_listed, router);
   if (is_listed && before.pool != router.pool) confirm_sessions(client, options, service, router);
   if (router.kind != RouterKind::kDirect) {
@@ -291,7 +294,7 @@ std::pair<std::string, std::string> route_by_service(Client& client, const Route
     const auto check = [&] {
       require_fitting_hba(client, cluster, options, is_listed && !before.follows_hba(), has_plain_clients, router);
     };
-    // A Pod that is replaced is as a service that restarts: a line that was added meanwhile is for `status` to name.
+    // Replacing a Pod is like restarting a service: a line that was added meanwhile is left to `status` to report.
     if (!service.is_in_pod() || !is_listed)
       check();
     else if (const std::string why = failure_of(check); !why.empty())

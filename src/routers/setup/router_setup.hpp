@@ -7,7 +7,7 @@
 
 namespace matriarch::routers {
 
-// Returns the clients' connection string, and more lines for people; none after a removal.
+// Returns the clients' connection string, and further lines for the user. Both are empty after a removal.
 std::pair<std::string, std::string> route_by_service(Client& client, const RouteOptions& options,
                                                      client::Changes& changes);
 

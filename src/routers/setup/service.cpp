@@ -27,7 +27,8 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kLongestRouterFile = 1 << 20;
 
-// Before= stops the node first, which pauses the pooler.
+// Before= makes systemd stop the node first, which pauses the pooler. Any change to this text, even to a comment,
+// restarts existing routers at the next `route`.
 constexpr std::string_view kRouterUnit = R"(# By `matriarch route {program}`. Changes of your own: systemctl edit
 [Unit]
 Description={description}
@@ -55,7 +56,7 @@ std::string unit_file(const std::string& unit) {
   return fmt::format("{}/{}.service", host::kOwnUnits, unit);
 }
 
-// All units that might run a node on this host. `migrate move` leaves Patroni's unit its name.
+// All units that might run a node on this host. After `migrate move`, Patroni's unit keeps its name.
 std::string units_of_nodes(const std::string& cluster) {
   std::set<std::string> units = host::migrated_units();
   units.insert({host::service_of(cluster) + ".service", "matriarch.service", "patroni.service"});
@@ -104,8 +105,8 @@ std::string RouterService::install() {
   if (host::installed_program(program).empty()) {
     changes_.make("install the package " + package, [&] {
       if (const auto said = host::install({package, of_ss}); !said && host::installed_program(program).empty())
-        throw Failure{fmt::format("{}. Install {}, and run this again", said.error(), package)};
-      // Debian has started it with its sample.
+        throw Failure{fmt::format("{}. Install {}, and repeat this command", said.error(), package)};
+      // Debian has started the package's service with its sample configuration.
       if (host::has_apt() && package != of_ss) must(host::systemctl({"--quiet", "disable", "--now", package}));
     });
   }
@@ -117,8 +118,8 @@ std::string RouterService::install() {
 void RouterService::require_free(std::uint16_t port) const {
   if (!host::is_taken(port)) return;
   throw Failure{
-      fmt::format("port {} is taken on this host. Choose another with --port; or, if that is the service of the "
-                  "package and nobody uses it: systemctl disable --now {}",
+      fmt::format("port {} is already in use on this host. Choose another with --port or, if the package's own service "
+                  "holds the port and is unused, run: systemctl disable --now {}",
                   port, program_)};
 }
 
@@ -140,10 +141,10 @@ bool RouterService::write(std::string_view name, const std::string& text) {
   return is_new;
 }
 
-// The follower's command line. It needs no login, and no file of a node.
+// The router agent's command line. The router agent needs no credentials, and no file of a node.
 std::vector<std::string> RouterService::agent_line(const Units& units, const model::Router& router) {
   const auto cluster = routed_members(*client_.read(cluster_), cluster_);
-  if (cluster.members.empty()) throw Failure{"no member has told its addresses: does a node run?"};
+  if (cluster.members.empty()) throw Failure{"no member has published its addresses. Check that a node is running"};
   if (read("members.json").empty()) write("members.json", members_document(cluster));
   const auto first = read_members(read("members.json"), file("members.json")).value_or(cluster).members;
   const model::Settings& settings = client_.settings();
@@ -162,7 +163,7 @@ std::vector<std::string> RouterService::agent_line(const Units& units, const mod
   if (router.kind != model::RouterKind::kDirect)
     line.insert(line.end(), {"--port", std::to_string(router.address.port), "--hba", followed_file("hba")});
   if (!router.listen.empty()) line.insert(line.end(), {"--listen", router.listen});
-  // There only the members get an answer, and only to their questions.
+  // On this address the router answers only the members' status requests.
   if (router.is_only_for_its_host() && router.address.host != router.listen)
     line.insert(line.end(), {"--listen", router.address.host});
   for (const std::string& network : router.clients) line.insert(line.end(), {"--clients", network});
@@ -174,19 +175,19 @@ void RouterService::bring_up(const std::string& unit, bool is_outdated) {
   const bool runs = host::is_active(unit);
   if (runs && !is_outdated && host::is_enabled(unit)) return;
   changes_.make(fmt::format("{} {}", runs && is_outdated ? "restart" : "start", unit), [&] {
-    must(host::systemctl({"--quiet", "enable", unit}));  // that also reads the units again
+    must(host::systemctl({"--quiet", "enable", unit}));  // this also reloads the unit files
     must(host::systemctl({is_outdated ? "restart" : "start", unit}));
   });
 }
 
-// Without a router, ending connections is all that the follower is for: so that is a failure then, not a warning.
+// Without a router, closing connections is the router agent's only job, so this is then an error and not a warning.
 void RouterService::try_ending_connections(const Units& units) const {
   if (changes_.is_dry_run() && host::installed_program("ss").empty()) return;
   const auto tried = try_ending_a_connection(client_.io());
   if (tried) return;
   const std::string& why = tried.error();
   if (units.router.empty()) throw Failure{why + ". On this host, use `route haproxy` instead"};
-  client_.warn("some clients may wait minutes for a lost primary: {}", why);
+  client_.warn("some clients may hang for minutes if the primary's host fails: {}", why);
 }
 
 void RouterService::run(const Units& units, const model::Router& router) {
@@ -212,12 +213,14 @@ void RouterService::run(const Units& units, const model::Router& router) {
   const bool has_new_router = !units.router.empty() &&
                               put_unit(name(), fmt::format("{} for cluster {}", program_, cluster_), units.router,
                                        fmt::format("{}RuntimeDirectory={}\nKillMode=mixed\n", units.of_router, name()));
-  // The router is not to start on what the follower before has written.
+  // The router must not start with a file that the previous router agent wrote.
   if (has_new_agent && has_new_router && !changes_.is_dry_run()) must(host::remove(followed_file()));
   bring_up(agent, has_new_agent || has_new_files_);
   for (auto wait = client_.waiting(std::chrono::seconds(20), model::Milliseconds(100));
        !changes_.is_dry_run() && !system::exists(followed_file());) {
-    if (!wait.again()) throw Failure{fmt::format("the follower writes no file. Why: journalctl -u {}", agent)};
+    if (!wait.again())
+      throw Failure{fmt::format(
+          "the router agent has not written its configuration file. For the cause, see: journalctl -u {}", agent)};
   }
   if (units.router.empty()) return;
   if (has_new_files_ && !has_new_router && host::is_active(name()))
@@ -230,12 +233,13 @@ void RouterService::remove() {
     if (!system::exists(unit_file(unit))) continue;
     changes_.make("stop and remove " + unit, [&] {
       must(host::systemctl({"--quiet", "disable", "--now", unit}));
-      (void)host::systemctl({"reset-failed", unit});  // its stop times out on open sessions; otherwise this fails
+      // needed only if the stop timed out on open sessions; otherwise this fails
+      (void)host::systemctl({"reset-failed", unit});
       must(host::remove(unit_file(unit)));
       must(host::reload_units());
     });
   }
-  // Settings of the site's own stay.
+  // The user's own settings in site.ini are kept.
   for (const std::string& path :
        {fs::path(followed_file()).parent_path().string(), file("members.json"), file("api.crt"), file("pgbouncer.ini"),
         file("users"), file("server.key"), file("server.crt"), file("authority.crt"), file("name")}) {

@@ -1,4 +1,4 @@
-// A router and its follower as two services of this host. Everything throws Failure.
+// A router and its router agent as two services of this host. Everything throws Failure.
 #pragma once
 
 #include <string>
@@ -10,38 +10,39 @@
 
 namespace matriarch::routers {
 
-// Not postgres, as in Debian's package: on a node, whoever broke into the router would have the data.
+// Not postgres, which Debian's package uses: on a node, anybody who broke into the router would have the data.
 inline constexpr const char* kRouterUser = "matriarch-router";
 
 class RouterService {
  public:
-  // `way`: as model::Router has it. It begins with the name of the package. "direct" has only a follower.
+  // `way`: as in model::Router. It begins with the name of the package. "direct" has only a router agent.
   RouterService(Client& client, client::Changes& changes, std::string cluster, std::string way);
 
   std::string name() const;  // matriarch-main-pgbouncer
-  // In a Pod of the chart, containers run the two programs by the scripts router.sh and follower.sh, and the members
-  // know their poolers from the values.
+  // In a Pod of the chart, containers run the two programs through the scripts router.sh and follower.sh, and the
+  // members know their poolers from the chart's values.
   bool is_in_pod() const;
   // Written by root, and read by the service.
   std::string file(std::string_view name) const;
-  // Written by the follower.
+  // Written by the router agent.
   std::string followed_file(std::string_view name = "followed") const;
   std::string run_directory() const;
-  // Empty: there is none.
+  // Empty if the file does not exist.
   std::string read(std::string_view name) const;
 
-  // The package, and the user of the services. Returns the path of the program; in a dry run perhaps none.
+  // Installs the package, and creates the services' user. Returns the program's path, which may be empty in a dry run.
   std::string install();
   void require_free(std::uint16_t port) const;
   // Returns whether its text has changed.
   bool write(std::string_view name, const std::string& text);
 
   struct Units {
-    std::vector<std::string> router, agent;  // command lines; the follower's are options of `generate`
-    std::string of_router = {};              // more lines of its section [Service]
+    std::vector<std::string> router, agent;  // command lines; `agent` holds options of `generate`
+    std::string of_router = {};              // more lines for the router's [Service] section
     bool agent_ends_connections = false;
   };
-  // Both run afterwards, with the files as they are now. A router is reloaded; it restarts only for another unit.
+  // Afterwards both services run with the current files. A router is reloaded, and restarts only if its unit has
+  // changed.
   void run(const Units& units, const model::Router& router);
   void remove();
 
