@@ -9,15 +9,16 @@
 namespace matriarch::checks {
 namespace {
 
-// What is done in another way where members and poolers are Pods.
+// Advice that differs where members and poolers are Pods.
 struct Wording {
   const char *placeholder, *on_hosts, *in_pods;
 };
 constexpr Wording kWordings[] = {
     {"{ask routers}", "on the router's host: systemctl status 'matriarch-*'",
      "kubectl logs --prefix --all-containers -l application=matriarch-pooler,cluster-name={cluster}"},
-    {"{install}", "install the package", "set `image` to one"},
-    {"{reload each}", "on each, reload its service with systemctl", "kubectl rollout restart statefulset {cluster}"},
+    {"{install}", "install the package", "set `image` to an image"},
+    {"{reload each}", "reload the service on each node with systemctl",
+     "kubectl rollout restart statefulset {cluster}"},
 };
 
 // A step that names a unit is about the member's service, which Kubernetes keeps running if it can.

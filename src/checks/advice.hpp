@@ -1,4 +1,4 @@
-// A step of the table, made out for one cluster and one member: what a person reads, and what a script can run.
+// A check's next step, filled in for one cluster and one member: what a person reads, and what a script can run.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace matriarch::checks {
 
-// A step in which everything is filled in.
+// A step whose placeholders are all filled in.
 using Advice = Step;
 
 // How the operator calls the program.
@@ -19,12 +19,12 @@ struct Program {
       : here(std::move(from_here)), on_member(std::move(from_member)) {}
 
   std::string here;
-  // Without `-c FILE`, which is of this host, and without `-d URL`, with which some commands are refused.
+  // Without `-c FILE`, which names a file on this host, and without `-d URL`, with which some commands are refused.
   std::string on_member;
   bool is_in_pod = false;  // then the members are Pods, and nobody logs in to their hosts
 };
 
-// In a command the names are quoted where a shell needs that.
+// In a command, names are quoted where a shell needs it.
 Advice advice_from(const Step& step, const Program& program, std::string_view cluster, std::string_view member,
                    std::string_view unit = {});
 

@@ -26,8 +26,8 @@ std::string type_of_next_backup(const BackupLedger& ledger, const model::BackupS
 bool backup_is_due(const BackupLedger& ledger, const model::BackupSettings& settings, model::WallTime now) {
   const auto again_after = std::min<model::Milliseconds>(settings.every, std::chrono::minutes(10));
   // The schedule also counts from a backup with damaged pages. If every member has the damage, another attempt would
-  // not mend it, and the repository would fill because no backup expires meanwhile.
-  // After a gap in the archive, only a new backup leads to the present.
+  // not fix it, and the repository would fill because no backup expires meanwhile.
+  // After a gap in the archive, only a new backup allows recovery to the present.
   const model::Milliseconds every =
       ledger.gap.empty() || ledger.newest_at > ledger.last_at ? settings.every : again_after;
   return settings.every.count() > 0 && is_older_than(ledger.last_at, every, now) &&
@@ -60,8 +60,7 @@ bool backups_need_a_look(const model::Cluster& cluster, const model::BackupSetti
   const BackupLedger ledger = backups_of(cluster);
   const OperationNote operation = read_operation(cluster.operation.document);
   if (settings.stanza.empty()) return false;
-  // Only an operation that is at work counts. One that waits for the operator or a member must not stop the backups
-  // for days.
+  // Only an active operation counts. One that waits for the operator or a member must not stop the backups for days.
   if (operation.beat_at > now - std::chrono::minutes(1) && operation.missing.empty()) return false;
   if (has_backup_under_way(ledger, now)) return false;
   const bool is_well = !archiver_fails && ledger.trouble.empty() && ledger.gap.empty() && ledger.full.empty();
@@ -73,10 +72,11 @@ bool backups_need_a_look(const model::Cluster& cluster, const model::BackupSetti
 std::string backups_line(const BackupLedger& ledger) {
   if (ledger.last_at.empty()) return {};
   const std::string& verified = ledger.verified_at;
-  return fmt::format("the last ended {}; {}", ledger.last_at,
-                     verified.empty()
-                         ? "none was verified"
-                         : (ledger.verify_failure.empty() ? "verified " : "verification failed ") + verified);
+  return fmt::format(
+      "last backup finished {}; {}", ledger.last_at,
+      verified.empty()
+          ? "no restore test yet"
+          : (ledger.verify_failure.empty() ? "last restore test passed " : "last restore test failed ") + verified);
 }
 
 }  // namespace matriarch::checks

@@ -1,4 +1,4 @@
-// Who could take over if the primary's host were lost now, and why the others could not.
+// Which standbys could be promoted if the primary's host failed now, and why the others could not.
 #pragma once
 
 #include <cstdint>
@@ -20,13 +20,13 @@ struct Gate {
 struct Candidate {
   std::string name;
   std::vector<Gate> gates;
-  std::optional<std::uint64_t> loss_bytes;  // WAL of the leader, as last known, that it has not received
-  bool goes_first = false;                  // it would take the lock; other eligible ones leave it to that one
-  bool leads_after_wait = false;            // it would lead once it has waited for the members that are away
+  std::optional<std::uint64_t> loss_bytes;  // how much of the leader's last known WAL the candidate has not received
+  bool goes_first = false;                  // it would take the leader lock; other eligible candidates defer to it
+  bool leads_after_wait = false;            // it would be promoted after waiting for the absent members
   bool eligible() const;
 };
 
-// All members but the leader, the best first. In a pause they are judged as if the cluster had been resumed.
+// All members but the leader, the best first. In a paused cluster they are judged as if it had been resumed.
 std::vector<Candidate> candidates_of(const Facts& as_they_are);
 
 }  // namespace matriarch::checks

@@ -11,12 +11,12 @@ using Trouble = std::function<std::string(const Look&, const MemberFacts&)>;
 Find for_all_members(OfMember find) {
   return [find = std::move(find)](const Look& look) {
     Findings all;
-    if (!look.facts.store_answered()) all.push_back(excused("", "the store does not answer"));
+    if (!look.facts.store_answered()) all.push_back(excused("", "the store is unreachable"));
     for (const MemberFacts& member : look.facts.members) {
       if (member.live.there)
         std::ranges::move(find(look, member), std::back_inserter(all));
       else
-        all.push_back(excused(member.name, "does not answer"));
+        all.push_back(excused(member.name, "is unreachable"));
     }
     return all;
   };
@@ -26,7 +26,7 @@ Find for_all_agents(OfMember find) {
   return for_all_members([find = std::move(find)](const Look& look, const MemberFacts& member) -> Findings {
     if (!member.live.is_matriarch) return {excused(member.name, "runs Patroni")};
     if (!member.live.own_error.empty())
-      return {not_known(member.name, "does not tell its status: " + member.live.own_error)};
+      return {not_known(member.name, "did not report its status: " + member.live.own_error)};
     return find(look, member);
   });
 }
@@ -52,7 +52,7 @@ Finding finding_of_probe(const Look& look, const MemberFacts& member, const mode
   if (!told.if_serving.empty()) {
     const MemberFacts* other = look.facts.find(told.if_serving);
     if (other == nullptr || other->live.state != "running" || other->live.takes_no_connections_for)
-      return excused(member.name, "cannot try its logins at " + told.if_serving + ", which is down");
+      return excused(member.name, "cannot test its connections to " + told.if_serving + ", which is down");
   }
   return finding;
 }
@@ -103,7 +103,7 @@ Finding excused(const std::string& member, std::string why) {
 
 Find with_store(Find find) {
   return [find = std::move(find)](const Look& look) {
-    return look.facts.store_answered() ? find(look) : Findings{excused("", "the store does not answer")};
+    return look.facts.store_answered() ? find(look) : Findings{excused("", "the store is unreachable")};
   };
 }
 
@@ -126,7 +126,7 @@ Find of_each_agent(Trouble trouble) {
 Find by_probe(std::string name) {
   return for_all_agents([name = std::move(name)](const Look& look, const MemberFacts& member) -> Findings {
     if (model::decision_is_overdue(member.live.decision_age, look.dynamic.timing.loop_wait))
-      return {excused(member.name, "has an agent that hangs")};
+      return {excused(member.name, "has an unresponsive agent")};
     if (!member.live.probes.contains(name)) return {excused(member.name, "runs an earlier version of Matriarch")};
     Findings findings;
     for (const auto& one : member.live.found_by(name)) findings.push_back(finding_of_probe(look, member, one));

@@ -1,4 +1,4 @@
-// What a check is: one row of the table.
+// Defines a check: one row of the lookup table in rows/.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +18,7 @@ enum class Verdict { kSplit, kDown, kRisk, kWarn, kOk, kUnknown };
 std::string_view to_text(Verdict verdict);
 int exit_code(Verdict verdict);  // 0 fine, 1 attention, 2 bad, 3 unknown
 
-// What a row sees.
+// The input of a check.
 struct Look {
   const Facts& facts;
   const model::DynamicSettings& dynamic;  // as the nodes read it
@@ -32,14 +32,15 @@ using Steps = std::vector<Step>;
 struct Finding {
   enum class Kind {
     kFailed,
-    kUnknown,  // the check could not be made
-    kExcused,  // it could not be made, without a warning: another row names the reason, or it is no fault
+    kUnknown,  // the check could not be run
+    // The check could not be run, but this is no warning: another check names the reason, or it is not a fault.
+    kExcused,
   };
   std::string member;              // empty: the cluster
   std::string text;                // follows the member's name
-  std::optional<Steps> next = {};  // in place of the row's
+  std::optional<Steps> next = {};  // replaces the check's own next step
   Kind kind = Kind::kFailed;
-  std::vector<std::string> about = {};  // of a finding about the cluster: members whose trouble would explain it
+  std::vector<std::string> about = {};  // for a finding about the cluster: members whose fault would explain it
 };
 using Findings = std::vector<Finding>;
 using Find = std::function<Findings(const Look&)>;
@@ -47,14 +48,14 @@ using Find = std::function<Findings(const Look&)>;
 Finding not_known(const std::string& member, std::string why);
 Finding excused(const std::string& member, std::string why);
 
-// `status` makes the checks of kStatus. `doctor` makes all.
+// `status` runs the checks of kStatus. `doctor` runs all checks.
 enum class Depth { kStatus, kDoctor };
 
 struct Check {
   std::string_view name;  // stable: the `code` of `status --json`, and the label of the metric
   Verdict severity;
   std::string_view looks_at;
-  std::string_view says;  // when it fails, in general; a finding has the particulars
+  std::string_view says;  // what a failure means in general; a finding has the details
   Step next;
   Find find;
   Depth depth = Depth::kStatus;
@@ -64,12 +65,12 @@ struct Check {
 
 // Runs `find` only while the store answers; otherwise the check is excused.
 Find with_store(Find find);
-// Asks `trouble` of each member, and excuses those that do not answer. It returns the text of a finding, or "" for
-// none.
+// Calls `trouble` for each member, and excuses those that are unreachable. `trouble` returns the text of a finding, or
+// "" for none.
 Find of_each_member(std::function<std::string(const Look&, const MemberFacts&)> trouble);
-// For a `find` that compares the members that answer. If it finds nothing, the check is excused for the silent ones.
+// For a `find` that compares the reachable members. If it finds nothing, the check is excused for the unreachable ones.
 Find among_members(Find find);
-// As of_each_member, for what only a Matriarch tells. A member that runs Patroni is excused.
+// Like of_each_member, for what only Matriarch reports. A member that runs Patroni is excused.
 Find of_each_agent(std::function<std::string(const Look&, const MemberFacts&)> trouble);
 // What each member found with its probe of this name.
 Find by_probe(std::string name);

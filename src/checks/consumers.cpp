@@ -33,7 +33,7 @@ std::string options_that_keep(const LiveSlot& slot, const Facts& facts) {
   return "-s " + model::shell_word(setting);
 }
 
-// With use_slots the primary drops every slot that is not named: so one command has to name them all.
+// With use_slots the primary drops every slot that is not configured, so one command has to name them all.
 std::string options_that_keep_all(const std::vector<LiveSlot>& slots, const Facts& facts) {
   std::string options = "-s postgresql.use_slots=true";
   for (const auto& slot : slots) options += " " + options_that_keep(slot, facts);
@@ -59,7 +59,7 @@ std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {
   const auto* leader = facts.leader();
   if (!leader || !leader->live.runs_as_primary() || !leader->live.logical_slots || !facts.cluster.config) return {};
   const auto accepted = accepted_configuration(facts);
-  if (!accepted) return {};  // which is a finding of its own
+  if (!accepted) return {};  // another check reports the invalid configuration
   const auto& dynamic = accepted->settings;
   auto slots = *leader->live.logical_slots;
   std::erase_if(slots, [&](const LiveSlot& slot) {
@@ -80,12 +80,12 @@ std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {
     unkept.push_back(
         {.name = slot.name,
          .says = fmt::format(
-             "the logical slot {} (database {}) is lost if {} takes over{}: its consumer would miss changes", slot.name,
-             slot.database, fmt::join(without, " or "),
-             dynamic.use_slots && !slot.failover && !dynamic.keep_logical_slots ? ", or once it is idle" : ""),
+             "logical slot {} (database {}) would be lost if {} were promoted{}, and its consumer would miss changes",
+             slot.name, slot.database, fmt::join(without, " or "),
+             dynamic.use_slots && !slot.failover && !dynamic.keep_logical_slots ? " or the slot became idle" : ""),
          .remedy = model::NextStep::command(
              "{matriarch} edit-config {cluster} " + options,
-             dynamic.use_slots ? "" : "name your physical slots too: use_slots drops the others"),
+             dynamic.use_slots ? "" : "list your physical slots too, because use_slots drops unlisted slots"),
          .restarts_standbys = !slot.failover});
   }
   return unkept;

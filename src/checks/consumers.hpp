@@ -8,20 +8,20 @@
 
 namespace matriarch::checks {
 
-// A logical slot in use on the primary that the next one would not have.
+// A logical slot that is in use on the primary, and that the next primary would not have.
 struct UnkeptSlot {
   std::string name, says;
-  model::NextStep remedy;  // the command that keeps it
+  model::NextStep remedy;  // the command that preserves the slot
   bool restarts_standbys = true;
 };
 
-// Whether the standby's key in the store says that it is to get a copy of this slot, and has none yet.
+// Whether the standby's key in the store says that it should get a copy of this slot, but has none yet.
 bool says_it_lacks(const model::Member& standby, const std::string& slot);
 
-// A standby that says it lacks its copy of a failover slot does not count here: the check `lacks_slots` names that.
+// A standby that reports a missing copy of a failover slot does not count here: the check `lacks_slots` covers it.
 std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts);
 
-// Permanent logical slots that the primary has not made.
+// Permanent logical slots that the primary has not created.
 std::vector<std::string> find_unmade_slots(const Facts& facts);
 
 struct Consumer {

@@ -1,4 +1,4 @@
-// The tables of checks and of promises, as pages of the manual.
+// The checks and the guarantees, as pages of the manual.
 #pragma once
 
 #include <string>

@@ -59,11 +59,12 @@ std::vector<const MemberFacts*> Facts::members_and_strays() const {
 }
 
 std::string Facts::life_elsewhere() const {
-  // What the embedded store says is fresher: it was asked just now, while an agent notices its loss only after seconds.
+  // The embedded store's own report is fresher: it was queried just now, while an agent takes seconds to notice that it
+  // has lost the store.
   if (store_members && store_members->answered && !store_members->has_leader) return store_members->leader_elsewhere;
   for (const MemberFacts& member : members) {
     if (member.live.knows_a_leader())
-      return fmt::format("{} reached it at its last look, with {} as the leader", member.name, member.live.leader);
+      return fmt::format("{} reached it at its last poll, and saw {} as the leader", member.name, member.live.leader);
   }
   return {};
 }

@@ -44,7 +44,7 @@ FailoverTime time_if_won_by(const MemberFacts& winner, const std::vector<const M
   for (const MemberFacts* other : standbys) {
     if (waits_on_purpose(*other)) continue;
     const auto takes = succession::ready_sooner(as_candidate(facts, *other), as_candidate(facts, winner), all);
-    // Only a winner that makes an estimate knows how to yield.
+    // Only a winner that estimates its replay time knows how to yield.
     if (!winner.live.replay_takes_ms || other == &winner || !takes || *takes >= expected.replay) continue;
     expected.successor = other->name;
     expected.replay = *takes;

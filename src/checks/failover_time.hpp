@@ -1,4 +1,4 @@
-// How long applications would be unable to write if the primary's host were lost now.
+// How long applications would be unable to write if the primary's host failed now.
 #pragma once
 
 #include <optional>
@@ -11,15 +11,15 @@ namespace matriarch::checks {
 
 struct FailoverTime {
   std::string successor;               // the standby that would be promoted
-  std::string winner;                  // of the election; another than `successor` yields to that
-  std::string slowest;                 // whose replay is waited for
-  model::Milliseconds detection{0};    // until the primary counts as lost
+  std::string winner;                  // of the election; if it is not `successor`, it yields to `successor`
+  std::string slowest;                 // the standby whose replay delays the failover
+  model::Milliseconds detection{0};    // until the primary is considered failed
   model::Milliseconds replay{0};       // of `slowest`
-  model::Milliseconds promotion{500};  // with the elections
+  model::Milliseconds promotion{500};  // including the elections
   model::Milliseconds total() const { return detection + replay + promotion; }
 };
 
-// The longest, if one of several standbys may win. Nothing: `winners` is empty.
+// The longest time, if one of several standbys may win. Nothing if `winners` is empty.
 std::optional<FailoverTime> failover_time(const Facts& facts, const std::vector<std::string>& winners,
                                           const std::set<std::string>& down = {});
 std::optional<FailoverTime> failover_time(const Facts& facts, const std::vector<Candidate>& candidates);

@@ -16,7 +16,7 @@ void note_unknown(const Check& check, const Finding& finding, std::vector<Unknow
   known->checks.push_back(check.name);
 }
 
-// As an operator types it. The roster has it also of a member that is lost.
+// The member's systemd unit, as an operator types it. The roster also has the unit of a lost member.
 std::string unit_of(const model::Cluster& cluster, const std::string& member) {
   constexpr std::string_view kEnding = ".service";
   const auto entry = cluster.roster.entries.find(model::MemberName(member));
@@ -24,7 +24,8 @@ std::string unit_of(const model::Cluster& cluster, const std::string& member) {
   return unit.ends_with(kEnding) && !unit.starts_with('-') ? unit.substr(0, unit.size() - kEnding.size()) : "";
 }
 
-// Whoever has to name a file or an address here probably has to on that member too. Its file may have another name.
+// An operator who has to name a file or an address here probably has to on that member too, where the file may have
+// another name.
 Program with_file_of(const std::string& name, Program program, const Facts& facts) {
   if (program.here == program.on_member) return program;
   for (const MemberFacts* member : facts.members_and_strays()) {
@@ -48,8 +49,8 @@ Cause cause_of(const Check& check, const Finding& finding, const Program& progra
   return cause;
 }
 
-// A restore or an upgrade stops members on purpose. Drop the findings about those, and the advice that would mend them
-// by a failover or a new copy.
+// A restore or an upgrade stops members on purpose. Drop the findings about those members, and the advice to fail over
+// or to reinitialize them.
 void leave_to_operation(const model::Cluster& cluster, std::vector<Cause>& causes) {
   const OperationNote note = read_operation(cluster.operation.document);
   if (note.primary.empty() || !note.has_members) return;
@@ -135,7 +136,7 @@ std::optional<std::size_t> direct_cause(const std::vector<Cause>& causes, const 
   return std::nullopt;
 }
 
-// Fills in `follows`. The inner loop ends because the table of consequences has no circle, which a test shows.
+// Fills in `follows`. The inner loop ends because the list of consequences has no cycle, which a test verifies.
 void trace_causes(std::vector<Cause>& causes) {
   for (Cause& effect : causes) {
     for (auto at = direct_cause(causes, effect); at; at = direct_cause(causes, causes[*at])) effect.follows = at;
@@ -143,7 +144,7 @@ void trace_causes(std::vector<Cause>& causes) {
 }
 
 // The steps of the root causes, each once. A finding that keeps clients from writing gives its steps even if it only
-// follows from another, because its cause may not be mendable.
+// follows from another, because its cause may not be fixable.
 std::vector<Advice> steps_of(const std::vector<Cause>& causes) {
   std::vector<Advice> steps;
   std::vector<const Cause*> ordered = in_reading_order(causes);
@@ -196,7 +197,7 @@ Judgement judge_by(const Facts& facts, const Program& program, const std::functi
     }
   }
   if (lacks_an_answer && judgement.causes.empty())
-    judgement.causes.push_back({.code = "unknown", .text = "some checks could not be made"});
+    judgement.causes.push_back({.code = "unknown", .text = "some checks could not be run"});
   std::ranges::stable_sort(judgement.causes, {}, &Cause::weight);
   leave_to_operation(facts.cluster, judgement.causes);
   trace_causes(judgement.causes);

@@ -1,5 +1,5 @@
-// Runs the table of checks over the facts: a verdict with its causes, and what to do. A finding that only follows from
-// another is traced to that one, so that the operator mends the cause.
+// Runs the checks over the facts, and returns a verdict with its causes and next steps. A finding that only follows
+// from another is traced to that one, so that the operator fixes the cause.
 #pragma once
 
 #include <optional>
@@ -14,7 +14,7 @@
 
 namespace matriarch::checks {
 
-// A finding of a check that has failed, with its steps made out for this cluster.
+// A finding of a failed check, with its steps filled in for this cluster.
 struct Cause {
   Verdict weight = Verdict::kWarn;
   std::string code, member, text;
@@ -34,7 +34,7 @@ std::span<const Consequence> consequences();
 // Each root cause, then what follows from it; the worst group first. REQUIRES: `causes` are those of a Judgement.
 std::vector<const Cause*> in_reading_order(const std::vector<Cause>& causes);
 
-// One reason why checks could not be made.
+// One reason why checks could not be run.
 struct Unknown {
   std::string member, text;
   std::vector<std::string_view> checks;
@@ -44,17 +44,17 @@ struct Judgement {
   Verdict verdict = Verdict::kUnknown;
   std::vector<Cause> causes;  // worst first
   std::vector<Unknown> unknowns;
-  std::vector<Result> results;  // of every row
+  std::vector<Result> results;  // of every check
   std::vector<Candidate> candidates;
-  std::vector<Statement> promises;        // one for each promise
+  std::vector<Statement> promises;        // one for each guarantee
   std::vector<Advice> steps;              // of the root causes, each step once
-  bool failover_is_ready = false;         // a standby would take over if the primary's host were lost now
+  bool failover_is_ready = false;         // a standby would be promoted if the primary's host failed now
   std::vector<std::string> next() const;  // the steps as text
   const Statement& promise(std::string_view name) const;
 };
 
 Judgement judge(const Facts& facts, const Program& program, Depth depth = Depth::kStatus);
-// The same with only those rows for which `applies` holds.
+// Like judge(), with only the checks for which `applies` holds.
 Judgement judge_by(const Facts& facts, const Program& program, const std::function<bool(const Check&)>& applies);
 
 }  // namespace matriarch::checks

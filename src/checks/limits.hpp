@@ -1,4 +1,4 @@
-// The parameters of which no standby may have less than its primary.
+// The parameters that must be at least as high on a standby as on its primary.
 #pragma once
 
 #include <string_view>

@@ -50,8 +50,9 @@ model::Result<std::string> member_to_replace(const model::Cluster& cluster, cons
     if (member.is_witness && !member.is_alive) names.insert(member.name);
   }
   if (names.contains(newcomer)) return newcomer;
-  if (names.empty()) return std::unexpected(std::string("no member is lost: join without --replace"));
-  return std::unexpected(fmt::format("name the member after --replace (lost now: {})", fmt::join(names, ", ")));
+  if (names.empty()) return std::unexpected(std::string("there is no lost member to replace: join without --replace"));
+  return std::unexpected(
+      fmt::format("name the member to replace after --replace (lost members: {})", fmt::join(names, ", ")));
 }
 
 }  // namespace matriarch::checks

@@ -11,7 +11,7 @@
 namespace matriarch::checks {
 
 struct Measurement {
-  std::optional<std::string> error = {};  // why it could not be made
+  std::optional<std::string> error = {};  // why the measurement failed
 };
 BOOST_DESCRIBE_STRUCT(Measurement, (), (error))
 
@@ -60,7 +60,7 @@ struct KernelBoot : Measurement {
 };
 BOOST_DESCRIBE_STRUCT(KernelBoot, (Measurement), (boot_id))
 
-// Nothing: the host has not measured that.
+// Nothing if the host did not take that measurement.
 template <typename T>
 using Measured = std::optional<std::vector<T>>;
 
@@ -79,7 +79,7 @@ struct Measurements {
   Measured<KernelBoot> machine = {};
   Measured<HbaLine> hba = {};
   Measured<WalKeeping> backup = {};
-  std::optional<boost::json::object> timing = {};  // before a node's first start: the times that it would begin with
+  std::optional<boost::json::object> timing = {};  // before a node's first start: the timeouts that it would start with
 };
 BOOST_DESCRIBE_STRUCT(Measurements, (),
                       (start, api, watchdog, ports, fsync, certificates, parameters, leftovers, memory, machine, hba,

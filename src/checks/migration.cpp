@@ -9,7 +9,7 @@
 namespace matriarch::checks {
 
 std::string_view to_text(Software software) {
-  if (software == Software::kInOwnUnit) return "Matriarch in its own unit";
+  if (software == Software::kInOwnUnit) return "Matriarch in its own systemd unit";
   return software == Software::kMatriarch ? "Matriarch" : "Patroni";
 }
 
@@ -34,7 +34,7 @@ std::string why_not_settled(const Facts& facts, const std::string& apart_from) {
   std::erase_if(judgement.causes, [](const Cause& cause) { return cause.code == "paused"; });
   for (const LostMember& lost : facts.lost) {
     if (lost.name != apart_from)
-      return fmt::format("{0} is away: start it, or `matriarch member remove {0}`", lost.name);
+      return fmt::format("{0} is down: start it, or run `matriarch member remove {0}`", lost.name);
   }
   if (std::string why = why_not_whole(facts, judgement, apart_from); !why.empty()) return why;
   const model::DynamicSettings dynamic = dynamic_of(facts);
@@ -48,7 +48,7 @@ std::string why_not_settled(const Facts& facts, const std::string& apart_from) {
 
 std::string why_cannot_move(const Facts& facts, const std::string& name) {
   if (facts.cluster.failover && facts.cluster.failover->scheduled_at)
-    return "a switchover is scheduled: wait for it, or `matriarch flush switchover`";
+    return "a switchover is scheduled: wait for it, or cancel it with `matriarch flush switchover`";
   if (dynamic_of(facts).pause) return {};
   const auto may_follow = [&](const MemberFacts& other) {
     return other.name != name && !other.stored.tags.nofailover();
@@ -56,26 +56,28 @@ std::string why_cannot_move(const Facts& facts, const std::string& name) {
   std::string why = why_indispensable(facts, name);
   if (why.empty() && facts.lost.empty() && facts.cluster.is_led_by(model::MemberName(name)) &&
       std::ranges::none_of(facts.members, may_follow))
-    why = "no other member may lead";
+    why = "no other member can be promoted";
   if (why.empty()) return {};
-  return fmt::format("writes would stop without {}: {}. After `matriarch pause --wait` it moves without a restart",
-                     name, why);
+  return fmt::format(
+      "writes would stop without {}: {}. Run `matriarch pause --wait` first to migrate it without a restart", name,
+      why);
 }
 
 std::string why_must_wait(const Facts& facts, const std::string& name, Software to) {
   if (const std::string other = migrating_member(facts); !other.empty() && other != name)
-    return fmt::format("it is the turn of {}; if its command has ended, repeat it there", other);
+    return fmt::format("{} is being migrated; if that command was interrupted, repeat it on that host", other);
   const MemberFacts* own = facts.find(name);
   const bool leads = own != nullptr && facts.leads(*own);
-  // A standby's own trouble does not hold up its way back to Patroni: it is the best reason to go back.
+  // A standby's own fault does not delay its rollback to Patroni: the fault is the best reason to roll back.
   if (std::string why = why_not_settled(facts, to == Software::kPatroni && !leads ? name : ""); !why.empty())
     return why;
-  if (facts.cluster.failover) return "a switchover is under way";
+  if (facts.cluster.failover) return "a switchover is in progress";
   if (dynamic_of(facts).pause) return own == nullptr || own->stored.paused ? "" : name + " has not seen the pause yet";
   if (!leads) return {};
   std::vector<std::string> before = left_to_move(facts, to);
   std::erase(before, name);
-  if (!before.empty()) return fmt::format("the primary goes last: run this command on {}", fmt::join(before, ", "));
+  if (!before.empty())
+    return fmt::format("the primary is migrated last: first run this command on {}", fmt::join(before, ", "));
   return why_primary_must_stay(judge(facts, "matriarch"));
 }
 

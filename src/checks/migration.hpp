@@ -1,5 +1,5 @@
-// The order in which members change from Patroni to Matriarch, or back: one at a time, and the primary last, so that
-// its role moves once. In a pause PostgreSQL is not restarted, and any order will do.
+// The order in which members migrate from Patroni to Matriarch, or back: one at a time, and the primary last, so that
+// only one switchover is needed. In a paused cluster PostgreSQL is not restarted, and any order will do.
 #pragma once
 
 #include <string>
@@ -20,11 +20,12 @@ std::vector<std::string> left_to_move(const Facts& facts, Software to);
 
 // Each of these returns a sentence, or nothing if all is well.
 
-// As why_not_whole(), except that a pause is no reason, and that a synchronous mode must have its synchronous standby.
+// Like why_not_whole(), except that a pause is no obstacle, and that a synchronous mode must have its synchronous
+// standby.
 std::string why_not_settled(const Facts& facts, const std::string& apart_from = {});
 // Why this member cannot move until the operator does something.
 std::string why_cannot_move(const Facts& facts, const std::string& name);
-// Why it cannot move yet, as when it is another member's turn or the cluster has not settled.
+// Why the member cannot move yet, as when another member is being migrated or the cluster has not settled.
 std::string why_must_wait(const Facts& facts, const std::string& name, Software to);
 
 }  // namespace matriarch::checks

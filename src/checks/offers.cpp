@@ -13,7 +13,7 @@
 namespace matriarch::checks {
 namespace {
 
-// They would win over the derived ones.
+// The sizes that initdb chose would override the derived ones.
 std::string without_sizes_of_initdb(const model::DynamicSettings& dynamic) {
   std::string options;
   for (const std::string& name : model::sizes_of_initdb_in(dynamic.document))
@@ -21,7 +21,7 @@ std::string without_sizes_of_initdb(const model::DynamicSettings& dynamic) {
   return options;
 }
 
-// What the configuration names stays.
+// Parameters that the configuration already sets are left alone.
 std::string options_for(std::span<const model::UsualParameter> parameters, const model::DynamicSettings& dynamic,
                         std::int64_t server_version) {
   std::string options;
@@ -33,7 +33,7 @@ std::string options_for(std::span<const model::UsualParameter> parameters, const
   return options;
 }
 
-// A site that has chosen where its log goes keeps that, and so do the Pods of the chart.
+// A user who has chosen where the log goes keeps that choice, and so do the Pods of the chart.
 bool may_log_into_files(const model::DynamicSettings& dynamic) {
   return std::ranges::none_of(
       std::array{"matriarch.server_log_size", "matriarch.values", "postgresql.parameters.logging_collector",
@@ -54,23 +54,24 @@ std::vector<Offer> offers_for(const Facts& facts, std::string_view program) {
 
   std::vector<Offer> offers;
   if (can_be_synchronous && !dynamic.has_setting("matriarch.failover.takeover"))
-    offers.push_back(
-        {"takeover",
-         "failover in about a second, and no confirmed commit lost (/usr/share/doc/matriarch/fast-failover.md)",
-         edit + " -s matriarch.failover.takeover=true"});
+    offers.push_back({"takeover",
+                      "fast failover: a new primary in about a second, with no acknowledged commit lost "
+                      "(/usr/share/doc/matriarch/fast-failover.md)",
+                      edit + " -s matriarch.failover.takeover=true"});
   if (can_be_synchronous && !dynamic.has_setting("matriarch.protect_commits"))
     offers.push_back({"protected_commits",
-                      "no cancelled commit counts as confirmed (/usr/share/doc/matriarch/logical-replication.md)",
+                      "a cancelled commit is never acknowledged before a standby has it "
+                      "(/usr/share/doc/matriarch/logical-replication.md)",
                       fmt::format("{} -s matriarch.protect_commits=true && {} rolling-restart", edit, program)});
   if (!dynamic.has_setting("matriarch.derive_parameters"))
     offers.push_back({"derived_parameters",
-                      "memory, WAL and workers that fit each host; your own settings stay "
+                      "memory, WAL and worker settings sized for each host; your own settings take precedence "
                       "(/usr/share/doc/matriarch/reference/sizing.md)",
                       fmt::format("{0} edit-config -s matriarch.derive_parameters=true{1} && {0} rolling-restart",
                                   program, without_sizes_of_initdb(dynamic))});
   if (facts.members.size() > 1 && !dynamic.has_setting("matriarch.warm_cache"))
     offers.push_back({"warm_cache",
-                      "standbys cache the primary's working set, so that a new primary is fast at once "
+                      "standbys cache the primary's working set, so that a new primary starts with a warm cache "
                       "(/usr/share/doc/matriarch/failover-time.md)",
                       fmt::format("{} edit-config -s matriarch.warm_cache=true", program)});
   const std::int64_t version = facts.leader()->live.server_version;
@@ -82,18 +83,21 @@ std::vector<Offer> offers_for(const Facts& facts, std::string_view program) {
                      model::kUsualServerLogSize, options_for(model::kLogParameters, dynamic, version))});
   if (!dynamic.has_setting("matriarch.dead_client_after"))
     offers.push_back(
-        {"dead_clients", "a dead client's transaction ends within a minute (/usr/share/doc/matriarch/connecting.md)",
+        {"dead_clients",
+         "the transaction of a dead client is rolled back within a minute (/usr/share/doc/matriarch/connecting.md)",
          fmt::format("{} edit-config -s matriarch.dead_client_after={}{}", program, model::kUsualDeadClientAfter,
                      options_for(model::kDeadClientParameters, dynamic, version))});
   if (facts.members.size() >= 3 && !facts.store_members && facts.store_kind != "embedded" &&
       facts.store_kind != "kubernetes")
-    offers.push_back({"embedded_store",
-                      "no store to run beside the cluster (/usr/share/doc/matriarch/consensus-store.md)",
-                      fmt::format("{} store move --to embedded", program), true});
+    offers.push_back(
+        {"embedded_store",
+         "the embedded store, so that you need no external one (/usr/share/doc/matriarch/consensus-store.md)",
+         fmt::format("{} store move --to embedded", program), true});
   if (dynamic.backup.stanza.empty() && !facts.lacks_records)
-    offers.push_back({"backups",
-                      "backups on a schedule, and a restore by one command (/usr/share/doc/matriarch/backups.md)",
-                      fmt::format("{} backup setup --repo PLACE", program), true});
+    offers.push_back(
+        {"backups",
+         "scheduled backups, and point-in-time recovery with one command (/usr/share/doc/matriarch/backups.md)",
+         fmt::format("{} backup setup --repo PLACE", program), true});
   return offers;
 }
 

@@ -28,15 +28,15 @@ OperationState state_of_record(const json::object& record) {
 
 Steps decisions_about_missing(const OperationNote& note) {
   const std::string& name = note.missing.front();
-  Steps steps{{fmt::format("start {}", fmt::join(note.missing, ", ")), note.kind + " then goes on by itself"}};
-  // Without the primary there is only the way back.
+  Steps steps{{fmt::format("start {}", fmt::join(note.missing, ", ")), note.kind + " then continues automatically"}};
+  // Without the primary, only a rollback is possible.
   const bool goes_on = name != note.primary || note.goes_back;
   const std::string without =
       fmt::format("{{matriarch}} {} --without {}", goes_on ? note.command : note.way_back, model::shell_word(name));
   steps.push_back(goes_on || !note.way_back.empty()
                       ? Step::command(without)
                       : Step{"see /usr/share/doc/matriarch/reference/long-running-operations.md"});
-  steps.back().remark = "if that member is lost for good";
+  steps.back().remark = "if that member is permanently lost";
   return steps;
 }
 
@@ -80,15 +80,16 @@ bool OperationNote::lacks_driver(model::WallTime now) const {
 
 std::string position_text(const OperationNote& note) {
   if (note.state == OperationState::kEnded && note.is_dry_run)
-    return fmt::format("a dry run of {} has found {}", note.kind,
-                       note.stopped.empty() ? "nothing in the way" : "this: " + note.stopped);
+    return fmt::format("a dry run of {} found {}", note.kind,
+                       note.stopped.empty() ? "no obstacles" : "an obstacle: " + note.stopped);
   if (note.state == OperationState::kEnded)
-    return !note.stopped.empty() ? fmt::format("{} has failed: {}", note.kind, note.stopped)
-                                 : note.kind + (note.goes_back ? " was taken back" : " has succeeded");
-  if (!note.offers.empty()) return fmt::format("{} waits for you: {}", note.kind, note.says);
+    return !note.stopped.empty() ? fmt::format("{} failed: {}", note.kind, note.stopped)
+                                 : note.kind + (note.goes_back ? " was rolled back" : " succeeded");
+  if (!note.offers.empty()) return fmt::format("{} is waiting for your command: {}", note.kind, note.says);
   const std::string number =
-      note.steps.size() > 1 && note.number > 0 ? fmt::format(" {}/{}", note.number, note.steps.size()) : "";
-  return fmt::format("{} {}{}: {}", note.kind, note.goes_back ? "goes back, and is at" : "is at", number, note.says);
+      note.steps.size() > 1 && note.number > 0 ? fmt::format(" (step {}/{})", note.number, note.steps.size()) : "";
+  return fmt::format("{} {}{}: {}", note.kind, note.goes_back ? "is rolling back" : "is in progress", number,
+                     note.says);
 }
 
 std::vector<std::string> detail_lines(const OperationNote& note, model::WallTime now) {
@@ -96,9 +97,9 @@ std::vector<std::string> detail_lines(const OperationNote& note, model::WallTime
   std::vector<std::string> lines = note.progress;
   const std::string left = note.seconds_left == 0 ? ""
                            : note.seconds_left < 120
-                               ? fmt::format("; about {} s are left of this step", note.seconds_left)
-                               : fmt::format("; about {} min are left of this step", note.seconds_left / 60);
-  if (!note.driver.empty()) lines.push_back(fmt::format("driven by {}{}", note.driver, left));
+                               ? fmt::format("; about {} s left in this step", note.seconds_left)
+                               : fmt::format("; about {} min left in this step", note.seconds_left / 60);
+  if (!note.driver.empty()) lines.push_back(fmt::format("coordinator: {}{}", note.driver, left));
   return lines;
 }
 
@@ -107,14 +108,15 @@ Steps decisions_in(const OperationNote& note, model::WallTime now) {
     if (!note.missing.empty()) return decisions_about_missing(note);
     Steps offers;
     for (const auto& [command, effect] : note.offers) offers.push_back(Step::command("{matriarch} " + command, effect));
-    // The way onward comes before that back.
+    // List the command that continues the operation before the one that rolls it back.
     std::ranges::reverse(offers);
     if (!offers.empty()) return offers;
     return {Step::command(note.stopped.empty() ? "{matriarch} operation follow" : "{matriarch} why",
-                          "it goes on by itself")};
+                          "the operation continues automatically")};
   }
-  Steps steps{Step::command("{matriarch} " + note.command, "goes on with it")};
-  if (!note.way_back.empty()) steps.push_back(Step::command("{matriarch} " + note.way_back, "takes it back"));
+  Steps steps{Step::command("{matriarch} " + note.command, "resumes the operation")};
+  if (!note.way_back.empty())
+    steps.push_back(Step::command("{matriarch} " + note.way_back, "rolls the operation back"));
   for (const std::string& name : note.missing)
     steps.push_back(Step::command(fmt::format("{{matriarch}} {} --without {}", note.command, model::shell_word(name)),
                                   "if that member has lost its data"));

@@ -84,7 +84,7 @@ bool asks_for_the_lock(const model::Decision& decision) {
 }  // namespace
 
 Expectation expect(const Facts& facts, const MemberFacts& member, const std::set<std::string>& down, const model::DynamicSettings& dynamic) {
-  if (!member.live.there) return {.name = member.name, .rule = "-", .says = "does not answer: " + member.live.error};
+  if (!member.live.there) return {.name = member.name, .rule = "-", .says = "is unreachable: " + member.live.error};
   model::Observation seen = observation(facts, member, down, dynamic);
   model::Memory memory{.evidence = {.last_locked_view = std::make_shared<const model::Cluster>(facts.cluster), .kept_up_to = seen.postgres.lsn,
                                     .goal = model::LeadersPosition{.is_reached = member.live.is_complete != false}},
@@ -144,11 +144,11 @@ Outlook without_members(const Facts& facts, const std::set<std::string>& down) {
   for (const auto& member : facts.members) {
     if (down.contains(member.name)) continue;
     if (!outlook.store_has_majority) {
-      outlook.members.push_back({.name = member.name, .rule = "-", .says = "nobody leads while the store has no majority"});
+      outlook.members.push_back({.name = member.name, .rule = "-", .says = "cannot be the primary while the store has no quorum"});
       continue;
     }
-    if (still_led && member.name == leader->name) outlook.members.push_back({.name = member.name, .leads = true, .rule = "serve", .says = "goes on leading"});
-    else if (still_led) outlook.members.push_back({.name = member.name, .rule = "follow", .says = "goes on following " + leader->name});
+    if (still_led && member.name == leader->name) outlook.members.push_back({.name = member.name, .leads = true, .rule = "serve", .says = "remains the leader"});
+    else if (still_led) outlook.members.push_back({.name = member.name, .rule = "follow", .says = "keeps replicating from " + leader->name});
     else outlook.members.push_back(expect(facts, member, down, dynamic));
   }
   const auto successor = std::find_if(outlook.members.begin(), outlook.members.end(), [](const Expectation& member) { return member.leads; });

@@ -21,14 +21,14 @@ bool counts_for(Whose whose, const std::string& name, const Look& look) {
 void hold_against(Statement& statement, PromiseState state, const std::string& cause) {
   if (statement.state == PromiseState::kNotKept || statement.state == state) return;
   statement.state = state;
-  statement.text = fmt::format("{}: {}", to_text(state), cause);
+  statement.text = fmt::format("{}: {}", to_label(state), cause);
 }
 
 void judge_condition(const Condition& condition, const Look& look, std::span<const Result> results,
                      Statement& statement) {
   for (const std::string_view name : condition.checks) {
     const auto result = std::ranges::find(results, name, [](const Result& one) { return one.check->name; });
-    const Findings not_made{not_known("", "a check was not made")};
+    const Findings not_made{not_known("", "a check was not run")};
     for (const Finding& finding : result == results.end() ? not_made : result->findings) {
       if (!counts_for(condition.whose, finding.member, look)) continue;
       const bool has_failed = finding.kind == Finding::Kind::kFailed;
@@ -42,14 +42,14 @@ void judge_condition(const Condition& condition, const Look& look, std::span<con
 Statement state_promise(const Promise& promise, const Look& look, std::span<const Result> results) {
   Statement statement{.promise = &promise, .state = PromiseState::kKept};
   if (promise.notes != nullptr) statement.notes = promise.notes(look);
-  // Without the store it is not known what the site asks for, so no promise counts as declined.
+  // Without the store the configuration is unknown, so no guarantee counts as declined.
   if (const auto chosen = look.facts.store_answered() ? promise.declined(look) : std::nullopt) {
     statement.state = PromiseState::kNotAsked;
-    if (!chosen->empty()) statement.text = fmt::format("{}: {}", to_text(statement.state), *chosen);
+    statement.text = *chosen;
     return statement;
   }
   for (const Condition& condition : promise.conditions) judge_condition(condition, look, results, statement);
-  if (!look.facts.store_answered()) hold_against(statement, PromiseState::kUnknown, "the store does not answer");
+  if (!look.facts.store_answered()) hold_against(statement, PromiseState::kUnknown, "the store is unreachable");
   for (const Evidence& evidence : promise.evidence) {
     if (const std::string why = statement.is_kept() ? evidence.lacks(look) : ""; !why.empty())
       hold_against(statement, PromiseState::kUnknown, why);
@@ -78,6 +78,11 @@ std::string_view to_text(PromiseState state) {
       break;
   }
   return "unknown";
+}
+
+std::string_view to_label(PromiseState state) {
+  if (state == PromiseState::kNotKept) return "not guaranteed";
+  return state == PromiseState::kNotAsked ? "not configured" : to_text(state);
 }
 
 std::vector<Statement> state_promises(const Look& look, std::span<const Result> results) {

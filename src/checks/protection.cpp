@@ -34,20 +34,20 @@ std::string first_cause(const Judgement& judgement, std::span<const std::string_
 
 }  // namespace
 
-// The checks tolerate a member's trouble for a while before they fail, so the facts are looked at too.
+// The checks tolerate a member's fault for a while before they fail, so the facts are examined too.
 std::string why_not_whole(const Facts& facts, const Judgement& judgement, const std::string& apart_from) {
   std::vector<std::string_view> checks(kAgainstWholeness.begin(), kAgainstWholeness.end());
-  // An import may rest for weeks, and takes no member away meanwhile.
+  // An import may wait for weeks, and stops no member meanwhile.
   if (!read_operation(facts.cluster.operation.document).offers.empty()) std::erase(checks, "operation_unfinished");
   if (std::string why = first_cause(judgement, checks, apart_from); !why.empty()) return why;
-  if (facts.leader() == nullptr) return "nobody leads";
+  if (facts.leader() == nullptr) return "there is no primary";
   for (const LostMember& member : facts.lost) {
-    if (member.name != apart_from) return member.name + " is away";
+    if (member.name != apart_from) return member.name + " is down";
   }
   for (const MemberFacts& member : facts.members) {
     if (member.name == apart_from) continue;
-    if (!member.live.there) return member.name + " does not answer";
-    if (&member != facts.leader() && !member.follows_as_meant()) return member.name + " does not stream";
+    if (!member.live.there) return member.name + " is unreachable";
+    if (&member != facts.leader() && !member.follows_as_meant()) return member.name + " is not streaming";
   }
   return {};
 }
@@ -55,12 +55,12 @@ std::string why_not_whole(const Facts& facts, const Judgement& judgement, const 
 std::string why_unprotected(const Facts& facts, const Judgement& judgement) {
   std::string why = why_not_whole(facts, judgement);
   if (why.empty()) why = first_cause(judgement, kAgainstFailover, {});
-  return why.empty() && !judgement.failover_is_ready ? "no standby could take over" : why;
+  return why.empty() && !judgement.failover_is_ready ? "no standby can be promoted" : why;
 }
 
 std::string why_primary_must_stay(const Judgement& judgement) {
   constexpr std::array<std::string_view, 2> kAgainstConsumers{"slot_not_kept", "lacks_slots"};
-  return judgement.failover_is_ready ? first_cause(judgement, kAgainstConsumers, {}) : "no standby could take over";
+  return judgement.failover_is_ready ? first_cause(judgement, kAgainstConsumers, {}) : "no standby can be promoted";
 }
 
 std::string why_indispensable(const Facts& facts, const std::string& name) {
@@ -71,9 +71,9 @@ std::string why_indispensable(const Facts& facts, const std::string& name) {
   if (others == 0) return "it is the only member";
   const StoreMember* in_store = facts.store_members ? facts.store_members->find(name) : nullptr;
   if (in_store != nullptr && in_store->votes && facts.store_members->voters < 3)
-    return "the embedded store has no majority without it: add a third member or a witness";
+    return "the embedded store has no quorum without it; add a third member or a witness";
   if (const auto dynamic = dynamic_of(facts); dynamic.strict() && others == 1)
-    return "synchronous_mode_strict wants a standby, and none would be left";
+    return "synchronous_mode_strict requires a standby, and none would be left";
   return {};
 }
 
@@ -88,7 +88,7 @@ std::string why_would_not_start(const std::string& name, const Answered& live) {
   }
   for (const model::Trouble& trouble : live.troubles) {
     const model::Topic topic = topic_of(trouble.kind);
-    if (trouble.kind == model::TroubleKind::kSharedMemoryLost) continue;  // a restart mends that
+    if (trouble.kind == model::TroubleKind::kSharedMemoryLost) continue;  // a restart fixes this
     if (topic == model::Topic::kNextStart || topic == model::Topic::kDisks) return sentence(trouble.says);
   }
   return {};

@@ -8,18 +8,18 @@ namespace matriarch::checks {
 
 std::string sign_of_another_primary(const Facts& facts, const std::string& candidate) {
   for (const MemberFacts* member : facts.members_and_strays()) {
-    if (member->name != candidate && member->live.runs_as_primary())
-      return member->name + " answers, and runs as a primary";
+    if (member->name != candidate && member->live.runs_as_primary()) return member->name + " is running as a primary";
   }
   for (const MemberFacts& stray : facts.strays) {
     if (stray.live.knows_a_leader())
-      return fmt::format("{} answers, and has a store in which {} leads", stray.name, stray.live.leader);
+      return fmt::format("{} is connected to a store in which {} is the leader", stray.name, stray.live.leader);
   }
   for (const std::string& name : facts.unattended) {
-    if (name != candidate) return fmt::format("PostgreSQL on {} runs without its agent, and may be a primary", name);
+    if (name != candidate)
+      return fmt::format("PostgreSQL on {} is running without its agent, and may be a primary", name);
   }
   if (!facts.store_members || facts.store_members->other_cluster.empty()) return {};
-  return fmt::format("{} answers from another store of this cluster, which may have a primary",
+  return fmt::format("{} belongs to a second store of this cluster, which may have a primary",
                      facts.store_members->other_cluster.front());
 }
 
@@ -36,8 +36,8 @@ std::string primary_without_key(const Facts& facts) {
 std::string caution_before_failover(const Facts& facts) {
   const model::DynamicSettings dynamic = dynamic_of(facts);
   if (facts.cluster.leader || (!dynamic.pause && dynamic.paused_primary.empty())) return {};
-  return "in a pause nobody stops a primary that is cut off, and it may still take writes: make sure that its "
-         "PostgreSQL is off";
+  return "make sure that the old primary's PostgreSQL is stopped, because a pause leaves an isolated primary running "
+         "and accepting writes";
 }
 
 std::vector<std::string> voters_to_start(const Facts& facts) {
@@ -49,7 +49,7 @@ std::vector<std::string> voters_to_start(const Facts& facts) {
     if (voter.votes && !voter.is_alive && !voter.name.empty() && (member == nullptr || !member->live.there))
       names.push_back(voter.name);
   }
-  // With a majority alive the store is only electing, and starting more would not mend it.
+  // With a majority running, the store is only electing a leader, and starting more members would not help.
   return 2 * store->silent_voters.size() >= store->voters ? names : std::vector<std::string>();
 }
 

@@ -9,32 +9,34 @@ namespace {
 
 SiteLoss loss_of_site(const Facts& facts, const std::string& site, const Outlook& outlook) {
   const auto loss = [&](const std::string& says, model::NextStep remedy = {}) {
-    return SiteLoss{site, fmt::format("without site {} {}", site, says), std::move(remedy)};
+    return SiteLoss{site, fmt::format("if site {} fails, {}", site, says), std::move(remedy)};
   };
   const std::string commits =
-      outlook.may_lack_commits ? "confirmed commits may be lost" : "no confirmed commit is lost";
+      outlook.may_lack_commits ? "acknowledged commits may be lost" : "no acknowledged commit is lost";
   const auto policy = dynamic_of(facts).synchronous_cross_site;
   const bool is_asked_for =
       outlook.is_synchronous && (policy == model::CrossSite::kPreferRemote || policy == model::CrossSite::kRemoteOnly);
   const model::NextStep copy_elsewhere =
       is_asked_for
-          ? model::NextStep{"let a standby of another site stream that is tagged neither nofailover nor nosync"}
+          ? model::NextStep{"run a streaming standby in another site, tagged neither nofailover nor nosync"}
           : model::NextStep::command(fmt::format("{{matriarch}} edit-config {}-s synchronous_cross_site=prefer_remote",
                                                  outlook.is_synchronous ? "" : "-s synchronous_mode=true "));
   const auto next = std::ranges::find(outlook.members, true, &Expectation::leads);
   if (!outlook.store_has_majority)
-    return loss("the store has no majority and nobody leads; " + commits, {"add a member or witness in another site"});
+    return loss("the store loses its quorum and there is no primary; " + commits,
+                {"add a member or witness in another site"});
   if (next == outlook.members.end())
-    return loss("nobody takes over by itself; " + commits,
+    return loss("no standby is promoted automatically; " + commits,
                 outlook.may_lack_commits ? copy_elsewhere
-                                         : model::NextStep{"let a standby of another site be one that may lead"});
+                                         : model::NextStep{"make a standby in another site eligible for promotion"});
   if (outlook.commits_wait)
-    return loss(next->name + " leads, but no standby could confirm its commits",
-                {"add a standby in another site, or choose a prefer_ value of synchronous_cross_site"});
+    return loss(next->name + " is the primary, but its commits block for lack of a synchronous standby",
+                {"add a standby in another site, or set synchronous_cross_site to prefer_local or prefer_remote"});
   const bool knows_voters = facts.store_members && facts.store_members->answered;
-  return loss(fmt::format("{} {}{}; {}", next->name, outlook.lost_leader.empty() ? "goes on" : "takes over",
-                          knows_voters ? "" : " if the store keeps its majority", commits),
-              outlook.may_lack_commits ? copy_elsewhere : model::NextStep());
+  return loss(
+      fmt::format("{} {}{}; {}", next->name, outlook.lost_leader.empty() ? "remains the primary" : "is promoted",
+                  knows_voters ? "" : " if the store keeps its quorum", commits),
+      outlook.may_lack_commits ? copy_elsewhere : model::NextStep());
 }
 
 }  // namespace

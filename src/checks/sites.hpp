@@ -8,9 +8,9 @@ namespace matriarch::checks {
 
 struct SiteLoss {
   std::string site, says;
-  model::NextStep remedy;  // no action: writes go on, with every confirmed commit
+  model::NextStep remedy;  // no action: writes continue, and no acknowledged commit is lost
 };
-// Empty with fewer than two sites, and while nobody leads.
+// Empty with fewer than two sites, and while there is no leader.
 std::vector<SiteLoss> losses_of_sites(const Facts& facts);
 
 }  // namespace matriarch::checks

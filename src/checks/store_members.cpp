@@ -44,7 +44,7 @@ StoreMembers read_store_status(const boost::json::value& document) {
   StoreMembers members{
       .answered = document.is_object(), .has_leader = status.has_leader, .error = status.obstacle.value_or("")};
   if (const auto& seen = status.leader_seen)
-    members.leader_elsewhere = fmt::format("{} reaches its leader, {}", seen->member, seen->leader);
+    members.leader_elsewhere = fmt::format("{} reaches the store's leader, {}", seen->member, seen->leader);
   for (const auto& rival : status.other_cluster) members.other_cluster.push_back(rival.name);
   if (status.fsync_ms) members.slow_write_ms = status.fsync_ms->p99;
   // A store that has just joined learns of the others one after the other, and of itself last.
@@ -55,17 +55,16 @@ StoreMembers read_store_status(const boost::json::value& document) {
 }
 
 std::string describe(const StoreMembers& members) {
-  if (!members.answered) return members.error.empty() ? "the store of this node does not answer" : members.error;
-  if (!members.error.empty())
-    return fmt::format("the store of this node is no member of a cluster yet: {}", members.error);
+  if (!members.answered) return members.error.empty() ? "this node's store process is not responding" : members.error;
+  if (!members.error.empty()) return fmt::format("this node's store has not joined a cluster yet: {}", members.error);
   if (!members.leader_elsewhere.empty())
-    return "this node is cut off from the embedded store: " + members.leader_elsewhere;
+    return "this node is isolated from the embedded store: " + members.leader_elsewhere;
   if (members.silent_voters.empty())
-    return members.has_leader ? "the embedded store has a majority" : "the embedded store has no leader";
+    return members.has_leader ? "the embedded store has a quorum" : "the embedded store has no leader";
   return fmt::format(
-      "{}: {} of its {} voting members {} not answer: {}",
-      members.has_leader ? "the embedded store works" : "this node reaches no majority of the embedded store",
-      members.silent_voters.size(), members.voters, members.silent_voters.size() == 1 ? "does" : "do",
+      "{}: {} of its {} voting members {} unreachable: {}",
+      members.has_leader ? "the embedded store is available" : "this node cannot reach a quorum of the embedded store",
+      members.silent_voters.size(), members.voters, members.silent_voters.size() == 1 ? "is" : "are",
       fmt::join(members.silent_voters, ", "));
 }
 

@@ -20,14 +20,14 @@ model::Milliseconds present_patience(const Facts& facts, const model::DynamicSet
 
 namespace {
 
-// Empty: a failover would not wait for the lease.
+// Empty if a failover would not wait for the lease.
 std::string why_lease_is_awaited(const Facts& facts, const model::DynamicSettings& dynamic) {
   if (std::string why = succession::why_no_offer(facts.cluster, dynamic); !why.empty()) return why;
-  if (dynamic.takeover_after >= dynamic.timing.ttl) return "takeover_after is no shorter";
+  if (dynamic.takeover_after >= dynamic.timing.ttl) return "takeover_after is not shorter than ttl";
   if (succession::changes_too_many(facts.cluster, dynamic, facts.at) > 0)
-    return "the primary has failed too often lately";
-  if (present_patience(facts, dynamic) >= dynamic.timing.ttl) return "there were too many false alarms lately";
-  return facts.cluster.sync.offer == 0 ? "the primary has no synchronous standby that could take over" : "";
+    return "the primary has failed too often recently";
+  if (present_patience(facts, dynamic) >= dynamic.timing.ttl) return "there were too many recent false alarms";
+  return facts.cluster.sync.offer == 0 ? "no synchronous standby is available for a fast failover" : "";
 }
 
 }  // namespace
@@ -39,11 +39,11 @@ model::Milliseconds detection_time(const Facts& facts, const model::DynamicSetti
 std::string takeover_time(const Facts& facts, const model::DynamicSettings& dynamic) {
   if (!dynamic.takeover || !dynamic.synchronous() || dynamic.pause) return {};
   if (const std::string why = why_lease_is_awaited(facts, dynamic); !why.empty())
-    return fmt::format("only after the ttl of {}: {}", seconds_text(dynamic.timing.ttl), why);
+    return fmt::format("only after the lease expires (ttl {}), because {}", seconds_text(dynamic.timing.ttl), why);
   const model::Milliseconds patience = present_patience(facts, dynamic);
-  return fmt::format("after {} of silence{}", seconds_text(patience),
+  return fmt::format("after {} without a reply{}", seconds_text(patience),
                      patience == dynamic.takeover_after ? ""
-                                                        : fmt::format(", not {}, because of a recent false alarm",
+                                                        : fmt::format(" (raised from {} by a recent false alarm)",
                                                                       seconds_text(dynamic.takeover_after)));
 }
 

@@ -1,4 +1,4 @@
-// How long a silence is tolerated, and how long a lost primary would be waited for right now.
+// How long an outage is tolerated, and how long it would take right now to detect a failed primary.
 #pragma once
 
 #include <string>
@@ -7,16 +7,17 @@
 
 namespace matriarch::checks {
 
-// The silence after which the first synchronous standby acts. False alarms lengthen it for a while.
+// The timeout after which the first synchronous standby acts. False alarms lengthen it for a while.
 model::Milliseconds present_patience(const Facts& facts, const model::DynamicSettings& dynamic);
 
-// "after 1.3 s of silence", with whatever makes it longer than it is set; empty where take-over is off or paused.
+// "after 1.3 s without a reply", with whatever makes it longer than configured; empty where fast failover is off or the
+// cluster is paused. Callers test whether the text starts with "after" or "only".
 std::string takeover_time(const Facts& facts, const model::DynamicSettings& dynamic);
 
-// Until a lost primary counts as lost: that silence, or else the ttl.
+// The time until a primary is considered failed: the fast failover timeout, or else the ttl.
 model::Milliseconds detection_time(const Facts& facts, const model::DynamicSettings& dynamic);
 
-// "1 s of silence of the primary's host, and 5.5 s of the network or the store".
+// "the primary's host unreachable for 1 s; the network or the store down for 5.5 s".
 std::string silence_borne(const model::DynamicSettings& dynamic);
 
 }  // namespace matriarch::checks

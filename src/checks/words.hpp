@@ -11,11 +11,11 @@ namespace matriarch::checks {
 // "1.3 s", "12 s".
 std::string seconds_text(model::Milliseconds duration);
 
-// The one form in which an operator reads a moment: "2030-03-04 10:52:27 UTC". Where the order of close ones matters,
-// with milliseconds.
+// The one format in which an operator reads a time: "2030-03-04 10:52:27 UTC". It has milliseconds where the order of
+// close times matters.
 enum class Precision { kSeconds, kMilliseconds };
 std::string time_text(model::WallTime time, Precision precision = Precision::kSeconds);
-// Puts each ISO 8601 moment in a sentence into that form: members and records tell theirs as machines do.
+// Converts each ISO 8601 time in a sentence to that format. Members and records give their times in ISO 8601.
 std::string with_plain_times(std::string text, Precision precision = Precision::kSeconds);
 
 // "0 B", "7.4 MB", "1.2 GB".

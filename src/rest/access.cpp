@@ -140,7 +140,7 @@ bool is_unguarded(const model::RestSettings& settings) {
 
 std::optional<Answer> refuse_origin(const AccessRules& rules, const net::PeerInfo& peer, const std::vector<net::Header>& headers, bool from_member) {
   if (!is_allowed_address(rules, peer, from_member)) return text(403, "Access is denied");
-  if (comes_from_another_site(headers)) return text(403, "a page of another site may change nothing here");
+  if (comes_from_another_site(headers)) return text(403, "cross-site requests may not change the cluster");
   if (rules.client_certificate_required && !peer.has_client_certificate && !peer.is_unix) return text(403, "client certificate required");
   return std::nullopt;
 }
@@ -154,8 +154,7 @@ std::optional<Answer> refuse(const AccessRules& rules, const net::PeerInfo& peer
     return unauthorized(net::find_header(headers, "Authorization") ? "not authenticated" : "no auth header received");
   }
   if (!is_stranger) return std::nullopt;
-  return text(403, fmt::format("nothing guards this API, so it takes changes only from loopback and from members, and {} is neither. "
-                               "Set restapi.authentication on every node; or matriarch.insecure_api: true, which lets every host change the cluster",
+  return text(403, fmt::format("this API has no authentication, so it accepts changes only from loopback and from members, and {} is neither. Set restapi.authentication on every node, or set matriarch.insecure_api: true to let every host change the cluster",
                                peer.address));
 }
 

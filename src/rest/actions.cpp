@@ -295,7 +295,7 @@ asio::awaitable<Answer> Actions::put_config(net::HttpRequest request, std::strin
   if (*body != sent) posted.expected = cluster->config->revision;  // or a secret that has just been changed would come back
   const Target target = parse_target(request.target);
   if (const auto replaces = target.parameter("replaces")) {
-    if (!cluster->config || !has_checksum(cluster->config->document, *replaces)) co_return page(409, "the configuration has changed meanwhile");
+    if (!cluster->config || !has_checksum(cluster->config->document, *replaces)) co_return page(409, "the configuration has changed in the meantime");
     posted.expected = cluster->config->revision;
   }
   const Reply reply = co_await courier_.ask(std::move(posted), patience_with_store(reading));

@@ -131,7 +131,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
   // A Patroni file may say so, and then the node starts; but its operator should know why other hosts are refused.
   void warn_if_open() {
     if (!gate_.rules().only_members) return;
-    world_.journal.log(Level::kWarning, fmt::format("restapi: {}:{} demands no login, so every user of a member's host may change this cluster, and no other host; {}",
+    world_.journal.log(Level::kWarning, fmt::format("restapi: {}:{} requires no authentication, so any user on a member's host can change this cluster, and other hosts cannot; {}",
                                                     settings_->restapi.listen.host, settings_->restapi.listen.port,
                                                     settings_->restapi.username.empty() ? "set restapi.authentication" : "matriarch.api_login_optional is on"));
   }
@@ -271,7 +271,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (!routed.is_unsafe) return std::nullopt;
     auto refused = refuse_head(routed.route, head, peer);
     if (!refused && user_of(head) && !is_no_longer_than(head, kLongestOfUser)) {
-      return to_response(text(413, "a user of matriarch.users may send 64 kB, with a Content-Length"), settings_->restapi, world_.clocks.wall_now());
+      return to_response(text(413, "a request by a user in matriarch.users needs a Content-Length of at most 64 kB"), settings_->restapi, world_.clocks.wall_now());
     }
     if (!refused) return std::nullopt;
     account(routed, event_of(fmt::format("{} {}", net::printable(head.method), net::printable(head.target)), head, peer), *refused, world_.clocks.now());
@@ -281,16 +281,16 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
   std::optional<net::HttpResponse> turn_away_guest(const net::HttpRequest& head, const net::PeerInfo& peer) const {
     if (auto refused = refuse_address(gate_.rules(), peer)) return to_response(std::move(*refused), settings_->restapi, world_.clocks.wall_now());
     if (is_no_longer_than(head, kLongestGuest)) return std::nullopt;
-    return to_response(text(413, "this is no request to join"), settings_->restapi, world_.clocks.wall_now());
+    return to_response(text(413, "a join request needs a Content-Length of at most 16 kB"), settings_->restapi, world_.clocks.wall_now());
   }
 
   // The answer holds passwords: it is never sent in clear.
   asio::awaitable<Answer> admit(net::HttpRequest request, net::PeerInfo peer) {
     if (auto refused = refuse_address(gate_.rules(), peer)) co_return *refused;
-    if (!world_.admission.admit || settings_->restapi.tls.certfile.empty() || peer.is_unix) co_return text(503, "this node lets nobody in without TLS");
+    if (!world_.admission.admit || settings_->restapi.tls.certfile.empty() || peer.is_unix) co_return text(503, "this node accepts join requests only over TLS");
     const auto guest = required_object(request);
     if (!guest) co_return guest.error();
-    if (guests_ >= kMaxGuests) co_return text(503, "others are joining: try again");
+    if (guests_ >= kMaxGuests) co_return text(503, "too many nodes are joining: try again");
     const Counted counted(guests_);
     co_return co_await world_.admission.admit(*guest);
   }
@@ -365,7 +365,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     const Reading reading = readings_.now();
     const auto* cluster = reading.cluster();
     if (!cluster) co_return no_store();
-    if (!cluster->find(model::MemberName(member))) co_return text(404, "there is no such member: ?down=NAME");
+    if (!cluster->find(model::MemberName(member))) co_return text(404, "no such member: specify one with ?down=NAME");
     co_return co_await looks_.without(std::move(member));
   }
 
@@ -400,7 +400,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     const auto refused = co_await refuse_caller(action, request, peer);
     if (refused) co_return *refused;
     if (action == Route::kPostFailsafe) co_return co_await actions_.answer(action, std::move(request));
-    if (running_actions_ >= kMaxActions) co_return text(503, "too many operations are waiting for their result");
+    if (running_actions_ >= kMaxActions) co_return text(503, "too many requests are in progress");
     const Counted counted(running_actions_);
     if (action == Route::kDoctor && !world_.doctor) co_return not_supported(request.method);
     if (action == Route::kDoctor) co_return co_await world_.doctor();
@@ -413,25 +413,25 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (action == Route::kEndSession) co_return co_await end_session(std::move(request));
     if (action == Route::kInvite && !world_.admission.invite) co_return not_supported(request.method);
     const bool sees_secrets = co_await is_admin(request, peer);
-    if (action == Route::kInvite && !sees_secrets) co_return text(403, "a token gets a new node all passwords, so it is only for an admin with a login: set restapi.authentication");
+    if (action == Route::kInvite && !sees_secrets) co_return text(403, "a join token gives a new node all passwords, so it requires admin credentials: set restapi.authentication");
     if (action == Route::kInvite) co_return co_await world_.admission.invite();
-    if (action == Route::kLogs && !sees_secrets) co_return text(403, "the log holds users' data, so it is only for an admin with a login: set restapi.authentication");
+    if (action == Route::kLogs && !sees_secrets) co_return text(403, "the log contains user data, so it requires admin credentials: set restapi.authentication");
     if (action == Route::kLogs && world_.logs) co_return co_await world_.logs(std::move(request));
     if (action == Route::kCommand) co_return co_await run_command(std::move(request), std::move(peer));
     const std::string author = model::author_of(event_of({}, request, peer));
     if (world_.steps && (action == Route::kStep || action == Route::kLookAtStep)) co_return co_await world_.steps(std::move(request), author);
     if (action == Route::kPostRecords && parse_target(request.target).path.ends_with("/unmasked") && !sees_secrets) {
-      co_return text(403, "former secrets are told only to an admin with a login: run this on a node, or set restapi.authentication");
+      co_return text(403, "reading former secrets requires admin credentials: run this command on a node, or set restapi.authentication");
     }
     if (action == Route::kPostRecords) co_return co_await post_to_history(world_.history, world_.journal, std::move(request), author);
-    if (world_.is_held && (action == Route::kReinitialize || action == Route::kPostRestart)) co_return text(503, "this member is held for a restore or an upgrade: see `matriarch status`");
+    if (world_.is_held && (action == Route::kReinitialize || action == Route::kPostRestart)) co_return text(503, "this member is held by a restore or an upgrade: see `matriarch status`");
     co_return co_await actions_.answer(action, std::move(request), author, sees_secrets);
   }
 
   asio::awaitable<std::optional<net::HttpResponse>> follow(Target target, net::HttpRequest request, net::ChunkWriter& writer) {
     const auto wall_now = world_.clocks.wall_now();
-    if (!world_.events_after) co_return to_response(text(503, "no events are kept"), settings_->restapi, wall_now);
-    if (router_agents_ >= kMaxFollowers) co_return to_response(text(503, "too many clients follow the events"), settings_->restapi, wall_now);
+    if (!world_.events_after) co_return to_response(text(503, "this node keeps no event log"), settings_->restapi, wall_now);
+    if (router_agents_ >= kMaxFollowers) co_return to_response(text(503, "too many clients are following the event stream"), settings_->restapi, wall_now);
     const Counted counted(router_agents_);
     Answer head = text(200, {});
     head.content_type = "text/event-stream";

@@ -171,7 +171,7 @@ ReinitializeOrder read_reinitialize(const json::object& body) {
 // A slot that cannot be used is no reason to leave the primary without this member's word: only the others are kept.
 Checked<json::object> check_failsafe(const json::object& body) {
   for (const std::string_view key : {"name", "conn_url", "api_url"}) {
-    if (model::text_at(body, key).empty()) return unexpected(text(400, fmt::format("\"{}\" is missing or not a text", key)));
+    if (model::text_at(body, key).empty()) return unexpected(text(400, fmt::format("\"{}\" is missing or not a string", key)));
   }
   json::object usable;
   for (const auto& slot : model::object_at(body, "slots")) {

@@ -13,8 +13,8 @@ bool Certificate::is_due(model::WallTime now) const {
 
 std::vector<Certificate> certificates_of(const model::Settings& settings) {
   std::vector<Certificate> certificates;
-  // A chain is good until its first certificate ends. A file of authorities is good until its last one does: an old
-  // authority may end without harm.
+  // A chain is valid until its first certificate expires. A file of CA certificates is valid until its last one
+  // expires, because the expiry of an old CA does not matter.
   const auto add = [&](const char* use, const std::string& file, bool is_chain) {
     const auto found = net::validities_in(file);
     if (found.empty()) return;

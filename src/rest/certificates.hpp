@@ -1,4 +1,4 @@
-// The certificates that this node shows to others, and when each of them ends.
+// The certificates that this node presents to others, and when each of them expires.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ struct Certificate {
   std::string use;  // "api", "store"
   std::string file;
   model::WallTime begins, ends;
-  // A tenth of its life is left, or a week of a long one: whoever renews it should have done so.
+  // At most a tenth of its lifetime, and at most a week, is left: it should have been renewed by now.
   bool is_due(model::WallTime now) const;
 };
 

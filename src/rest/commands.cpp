@@ -36,7 +36,7 @@ constexpr Command kCommands[] = {
     {.name = "maintenance", .is_for_a_member = true, .options = {"for", "reason"}},
 };
 
-// One that begins with a dash would be taken for an option.
+// A name that begins with a dash would be taken for an option.
 bool is_member(const model::Cluster& cluster, const std::string& name) {
   return !name.starts_with('-') && cluster.find(model::MemberName(name)) != nullptr;
 }
@@ -75,7 +75,7 @@ Checked<std::vector<std::string>> command_words(const json::object& body, const 
   const std::string name = model::text_at(body, "command"), member = model::text_at(body, "member");
   const auto* command = std::ranges::find(kCommands, name, &Command::name);
   if (command == std::end(kCommands))
-    return std::unexpected(text(400, fmt::format("'{}' is no command of the dashboard", name)));
+    return std::unexpected(text(400, fmt::format("'{}' is not a dashboard command", name)));
   std::vector<std::string> words{name, scope};
   if (command->is_for_a_member) {
     if (!is_member(cluster, member)) return std::unexpected(text(404, fmt::format("there is no member '{}'", member)));
@@ -95,7 +95,7 @@ Checked<std::vector<std::string>> command_words(const json::object& body, const 
 
 asio::awaitable<Answer> answer_of(const RunCommand& run_command, std::vector<std::string> words,
                                   model::Milliseconds limit) {
-  if (!run_command) co_return text(503, "this node runs no commands");
+  if (!run_command) co_return text(503, "this node cannot run commands");
   auto said = co_await run_command(std::move(words), limit);
   if (!said) co_return text(503, said.error());
   Answer answer = text(200, std::move(*said));
@@ -125,7 +125,7 @@ asio::awaitable<Answer> Looks::status() {
   const bool is_fresh =
       status_at_ != model::Instant{} && status_at_ > last_event_ && clocks_.now() - status_at_ < kFresh;
   if (is_fresh) co_return status_;
-  if (!has_turn) co_return text(503, "the cluster is being looked at: try again");
+  if (!has_turn) co_return text(503, "another query of the cluster is in progress: try again");
   std::vector<std::string> words{"status", "--public", "--json", "--events", "200"};
   const auto asked = clocks_.now();
   status_ = co_await run(std::move(words));
@@ -135,14 +135,14 @@ asio::awaitable<Answer> Looks::status() {
 
 asio::awaitable<Answer> Looks::without(std::string member) {
   const bool has_turn = co_await take_turn(clocks_.now() + kPatience);
-  if (!has_turn) co_return text(503, "the cluster is being looked at: try again");
+  if (!has_turn) co_return text(503, "another query of the cluster is in progress: try again");
   std::vector<std::string> words{"what-if", "--json", member + "=down"};
   co_return co_await run(std::move(words));
 }
 
 asio::awaitable<Answer> Looks::top(bool is_for_admin) {
   const bool has_turn = co_await take_turn(clocks_.now() + kPatience);
-  if (!has_turn) co_return text(503, "the cluster is being looked at: try again");
+  if (!has_turn) co_return text(503, "another query of the cluster is in progress: try again");
   std::vector<std::string> words{"top", "--json"};
   if (!is_for_admin) words.emplace_back("--public");
   co_return co_await run(std::move(words));

@@ -1,5 +1,5 @@
 // The API runs `matriarch` itself: `status` and `what-if` for the dashboard and for /metrics, and the commands behind
-// the dashboard's buttons. So they say and do the same as the command line.
+// the dashboard's buttons. That way they behave exactly like the command line.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -50,7 +50,7 @@ class Looks {
   CrossThreadBell free_;
   bool is_busy_ = false;
   Answer status_;
-  model::Instant status_at_{}, last_event_{};  // when it was asked for
+  model::Instant status_at_{}, last_event_{};  // `status_at_`: when the status was requested
 };
 
 // Turns the body of POST /matriarch/commands, such as {"command": "switchover", "candidate": "n2", "dry_run": true},
@@ -59,14 +59,15 @@ class Looks {
 Checked<std::vector<std::string>> command_words(const boost::json::object& body, const std::string& scope,
                                                 const model::Cluster& cluster);
 
-// The results of `matriarch status`, kept for /metrics. Nothing runs while nobody scrapes, and a scrape does not wait
-// for a cluster in trouble. On one executor.
+// The results of `matriarch status`, cached for /metrics. Nothing runs while nobody scrapes, and a scrape does not wait
+// for an unresponsive cluster. On one executor.
 class CheckResults : public std::enable_shared_from_this<CheckResults> {
  public:
   CheckResults(const boost::asio::any_io_executor& executor, RunCommand run_command, Clocks clocks)
       : executor_(executor), run_command_(std::move(run_command)), clocks_(std::move(clocks)), renewed_(executor) {}
 
-  // Results of over 10 s ago are renewed, which is awaited for half a second. After a run that failed, all are unknown.
+  // Results older than 10 s are refreshed, and the refresh is awaited for half a second. After a failed run, all
+  // results are unknown.
   boost::asio::awaitable<StatusResults> latest();
 
  private:

@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::string_view kPlace = "/dashboard", kPage = "index.html";
 
-// Scripts and styles of ours alone; it may ask other members whether they are there, and nobody may frame it.
+// Only our own scripts and styles may load. The page may probe other members, and no other page may frame it.
 constexpr std::string_view kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self' http: https:; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";

@@ -28,7 +28,7 @@ double in_hundredths(double number) {
   return std::round(number * 100) / 100;
 }
 
-// The store knows how far the leader is also while this standby does not stream.
+// The store has the leader's position even while this standby is not streaming.
 std::uint64_t unreplayed_bytes(const Reading& reading) {
   const auto& node = *reading.postgres;
   const auto* cluster = reading.cluster();
@@ -83,8 +83,7 @@ void Series::note(const Reading& reading, std::optional<std::uint64_t> transacti
   }
 }
 
-// Two things would show commits faster than any client made them: a moment as the measure, and a standby that catches
-// up.
+// Two things would inflate the commit rate, and are left out: a very short interval, and a standby that is catching up.
 void Series::count(Count latest) {
   constexpr std::chrono::seconds kShortestCount{4};
   if (counted_ && latest.transactions >= counted_->transactions) {

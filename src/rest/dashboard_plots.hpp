@@ -23,7 +23,8 @@ class Series {
 
   explicit Series(History history = {}) : history_(std::move(history)) {}
 
-  // `transactions`: how many that wrote had ended at `counted_at`, which may be later than the reading's positions.
+  // `transactions` is the number of write transactions that had ended at `counted_at`, which may be later than the
+  // reading's positions.
   void note(const Reading& reading, std::optional<std::uint64_t> transactions, model::Instant counted_at);
 
   // {"step": SECONDS, "samples": [[AGE, LAG, COMMITS, MARGIN], ...]}, oldest first; null for what was not measured.
@@ -52,7 +53,7 @@ class Series {
   std::optional<Count> counted_;
 };
 
-// GETs a path of all at once; the bodies of those that answered 200 in time.
+// GETs a path from all peers at once, and returns the bodies of those that answered 200 in time.
 using ReadPeers = std::function<boost::asio::awaitable<std::map<model::MemberName, std::string>>(
     std::vector<ports::PeerAddress>, std::string path, model::Milliseconds limit)>;
 

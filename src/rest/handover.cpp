@@ -18,7 +18,7 @@ std::string_view title(const HandoverOrder& order) { return order.is_switchover 
 std::optional<Answer> refuse_by_store(const HandoverOrder& order, const model::Cluster& cluster, const model::DynamicSettings& dynamic) {
   if (order.is_switchover && !cluster.is_led_by(order.leader)) return text(412, "leader name does not match");
   if (!order.site.empty() && cluster.leader_member() && cluster.leader_member()->site().empty()) {  // it may hand over to anybody
-    return text(412, "switchover is not possible: the leader names no site");
+    return text(412, "switchover is not possible: the leader has no site set");
   }
   if (order.candidate.empty()) return std::nullopt;
   if (order.is_switchover && !order.make_synchronous && only_sync_standbys(dynamic) && !cluster.sync.is_voter(order.candidate)) {
@@ -37,8 +37,7 @@ std::optional<Answer> refuse_without_slots(const HandoverOrder& order, const mod
     if (member.tags.nofailover()) continue;
     const std::string missing = member.notes.lacks_slots;
     if (missing.empty()) return std::nullopt;
-    refusal = text(412, fmt::format("switchover is not possible: {} has no copy of the logical slots [{}] yet, so their consumers would miss changes. "
-                                    "`status` says what the copy waits for; a failover goes ahead without it", name, missing));
+    refusal = text(412, fmt::format("switchover is not possible: {} has no copy of the logical slots [{}] yet, so their consumers would miss changes. `status` shows what the copy is waiting for; a failover does not wait for it", name, missing));
   }
   return refusal;
 }
@@ -91,7 +90,7 @@ std::vector<ports::PeerAddress> lost_members_to_ask(const HandoverOrder& order, 
 std::optional<Answer> refuse_second_primary(const std::map<model::MemberName, model::PeerStatus>& of_the_lost) {
   for (const auto& [name, answer] : of_the_lost) {
     if (answer.reachable && answer.in_recovery == false)
-      return text(412, fmt::format("failover is not possible: {} answers, and runs as a primary. Stop that first, or insist with \"risk_two_primaries\": true", name));
+      return text(412, fmt::format("failover is not possible: {} is running as a primary. Stop it first, or override this check with \"risk_two_primaries\": true", name));
   }
   return std::nullopt;
 }

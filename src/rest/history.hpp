@@ -1,4 +1,5 @@
-// What outlives the agent, as the API serves it: /matriarch/events, and all below /matriarch/history/.
+// The history that outlives the agent, as the API serves it: /matriarch/events, and everything below
+// /matriarch/history/.
 #pragma once
 
 #include <string_view>
@@ -15,10 +16,10 @@ inline constexpr std::string_view kHistoryPath = "/matriarch/history/";
 struct History {
   std::function<std::vector<model::RecordedEvent>(std::uint64_t after, std::size_t last)> events = {};
   std::function<boost::asio::awaitable<Answer>(Target target, bool is_admin)> answer = {};
-  // The steps of the dashboard's plots: to keep one, and those that earlier agents have kept.
+  // The samples of the dashboard's plots: one function stores a sample, and the other returns those of earlier agents.
   std::function<void(model::RecordedEvent)> keep_sample = {};
   std::function<std::vector<model::RecordedEvent>()> earlier_samples = {};
-  std::function<std::string()> trouble = {};  // why it does not reach the disk
+  std::function<std::string()> trouble = {};  // why the history cannot be written to disk
 };
 
 // The events that a request is to get: with ?last=N only the newest. Only an admin gets the details of sessions.

@@ -87,11 +87,11 @@ void Listeners::apply(const model::RestSettings& settings) {
   if (same_port) tcp_->close();
   auto made = listen(settings);
   if (!made) {
-    journal_.log(Level::kError, fmt::format("restapi: {}; the API goes on as before", made.error().what));
-    journal_.event("reload_incomplete", {{"reason", "the API listens as before: " + made.error().what}});
+    journal_.log(Level::kError, fmt::format("restapi: {}; the API keeps its previous settings", made.error().what));
+    journal_.event("reload_incomplete", {{"reason", "the API keeps its previous listen settings: " + made.error().what}});
     if (!same_port) return;
     auto old = listen(settings_);
-    if (!old) journal_.log(Level::kError, fmt::format("restapi: the old listener cannot be opened again: {}", old.error().what));
+    if (!old) journal_.log(Level::kError, fmt::format("restapi: could not reopen the previous listener: {}", old.error().what));
     return;
   }
   settings_ = settings;
@@ -106,7 +106,7 @@ void Listeners::reload_if_changed() {
     return;  // tried again at the next look
   }
   remember_files();
-  journal_.log(Level::kInfo, "restapi: certificates were read again");
+  journal_.log(Level::kInfo, "restapi: certificates reloaded");
 }
 
 void Listeners::remember_files() {

@@ -17,7 +17,7 @@ double seconds_between(model::Instant from, model::Instant to) {
   return std::chrono::duration<double>(to - from).count();
 }
 
-// With what a node adds while it withdraws from synchronous duty.
+// The configured tags, plus those that a node adds while it withdraws as a synchronous standby.
 model::Tags published_tags(const Reading& reading) {
   model::Tags tags{effective_tags(reading.settings->tags)};
   if (reading.snapshot && reading.snapshot->decision.memory.standby.leaving_sync_since) {
@@ -27,13 +27,13 @@ model::Tags published_tags(const Reading& reading) {
   return tags;
 }
 
-// A WAL receiver that the primary turns away shows as streaming for a moment at every attempt. No WAL arrives then.
+// A WAL receiver that the primary rejects shows as streaming for a moment at every attempt. No WAL arrives then.
 bool only_tries_to_stream(const model::PostgresNode& node) {
   return node.replication_state == model::ReplicationState::kStreaming && node.wal_came_at != model::Instant{} &&
          node.observed_at > node.wal_came_at + model::Milliseconds(3'000);
 }
 
-// In a quorum, one standby that stands still holds nothing up.
+// In quorum mode, one stalled standby does not block commits.
 bool commits_wait(const model::PostgresNode& node) {
   const auto confirms = [&](const model::WalSender& sender) {
     return sender.sync_state == model::SyncState::kQuorum && sender.flush >= node.lsn;
@@ -109,7 +109,7 @@ void describe_decision(const Reading& reading, const NodeStatus& status, MemberS
       state.large_packets_miss += (state.large_packets_miss.empty() ? "" : ", ") + name.text;
   }
   state.false_alarms = succession::false_alarms(memory.suspicion, reading.dynamic(), reading.now);
-  // A wrong password, say: the reason of many a standby that does not stream.
+  // The cause, such as a wrong password, often explains why a standby is not streaming.
   if (memory.comparison.state == model::RewindState::kCheck && seen.divergence &&
       seen.divergence->verdict == model::DivergenceReport::Verdict::kUnknown)
     state.cannot_compare = seen.divergence->says;

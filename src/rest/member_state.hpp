@@ -1,4 +1,4 @@
-// What this member says of itself, from one reading.
+// The state that this member reports, from one reading.
 #pragma once
 
 #include "model/member_state.hpp"

@@ -123,25 +123,25 @@ void add_cluster(const Reading& reading, const NodeStatus& status, Page& page) {
 
 void add_health(const model::PostgresNode& node, Page& page) {
   page.add("matriarch_fitness", "gauge", "Whether this member can serve: 0 fit, 1 impaired, 2 unfit, 3 stalled.", static_cast<int>(fitness_of(node.troubles)));
-  page.add("matriarch_postgres_crashes_total", "counter", "Crashes of Postgres or one of its processes since the agent began.", node.crashes);
+  page.add("matriarch_postgres_crashes_total", "counter", "Crashes of Postgres or one of its processes since the agent started.", node.crashes);
   if (!node.id_ages) return;
-  page.add("matriarch_transaction_id_age", "gauge", "Age of the oldest transaction id. Writes stop at about 2.1 billion.", node.id_ages->transactions);
-  page.add("matriarch_multixact_id_age", "gauge", "Age of the oldest multixact id. Row locks fail at about 2.1 billion.", node.id_ages->multixacts);
+  page.add("matriarch_transaction_id_age", "gauge", "Age of the oldest transaction ID. Writes stop at about 2.1 billion.", node.id_ages->transactions);
+  page.add("matriarch_multixact_id_age", "gauge", "Age of the oldest multixact ID. Row locks fail at about 2.1 billion.", node.id_ages->multixacts);
 }
 
 void add_load(const model::PostgresNode& node, const NodeStatus& status, Page& page) {
   if (status.state != "running") return;
   if (node.load) {
-    page.add("matriarch_connections", "gauge", "Connections of clients to this server.", node.load->connections);
+    page.add("matriarch_connections", "gauge", "Client connections to this server.", node.load->connections);
     page.add("matriarch_max_connections", "gauge", "The server's max_connections.", node.load->max_connections);
-    page.add("matriarch_sessions_waiting_for_locks", "gauge", "Sessions that wait for a lock.", node.load->waiting_for_locks);
-    page.add("matriarch_oldest_transaction_seconds", "gauge", "Age of the oldest open or prepared transaction, 0 without one.", node.load->oldest_transaction_seconds);
+    page.add("matriarch_sessions_waiting_for_locks", "gauge", "Sessions waiting for a lock.", node.load->waiting_for_locks);
+    page.add("matriarch_oldest_transaction_seconds", "gauge", "Age of the oldest open or prepared transaction, 0 if there is none.", node.load->oldest_transaction_seconds);
   }
   if (node.disks.empty()) return;
   const auto label_of = [](const model::DiskRoom& disk) { return fmt::format("path=\"{}\"", escape_label(model::on_one_line(disk.path))); };
-  page.describe("matriarch_disk_free_bytes", "gauge", "Room left for Postgres on a file system with its data, WAL or tablespaces.");
+  page.describe("matriarch_disk_free_bytes", "gauge", "Free space available to Postgres on a file system with its data, WAL or tablespaces.");
   for (const auto& disk : node.disks) page.sample(fmt::format("{}", disk.free_bytes), label_of(disk));
-  page.describe("matriarch_disk_size_bytes", "gauge", "Size of that file system.");
+  page.describe("matriarch_disk_size_bytes", "gauge", "Size of a file system with Postgres data, WAL or tablespaces.");
   for (const auto& disk : node.disks) page.sample(fmt::format("{}", disk.size_bytes), label_of(disk));
 }
 
@@ -149,22 +149,22 @@ void add_readiness(const model::PostgresNode& node, const NodeStatus& status, Pa
   if (!status.has_positions || status.is_primary) return;
   page.add("matriarch_replay_seconds", "gauge", "Estimated time that this standby needs to replay the WAL it has received.", std::chrono::duration<double>(node.replay_takes).count());
   if (!node.warmth) return;
-  page.add("matriarch_working_set_bytes", "gauge", "Size of the primary's working set, as this standby last heard of it.", node.warmth->working_set_bytes);
-  page.add("matriarch_working_set_cached_bytes", "gauge", "The part of that working set that is in this standby's page cache.", node.warmth->cached_bytes);
+  page.add("matriarch_working_set_bytes", "gauge", "Size of the primary's working set, as last reported to this standby.", node.warmth->working_set_bytes);
+  page.add("matriarch_working_set_cached_bytes", "gauge", "Part of the primary's working set that is in this standby's page cache.", node.warmth->cached_bytes);
 }
 
 void add_backups(const Reading& reading, Page& page) {
   const auto* cluster = reading.last_known_cluster();
   const auto last = cluster ? model::parse_timestamp(model::text_at(cluster->backups.document, "last_at")) : std::nullopt;
   if (!last) return;
-  page.add("matriarch_last_backup_age_seconds", "gauge", "Time since the end of the newest backup that can be restored.",
+  page.add("matriarch_last_backup_age_seconds", "gauge", "Time since the newest restorable backup finished.",
            std::chrono::floor<std::chrono::seconds>(reading.wall_now - *last).count());
 }
 
 void add_consumers(const model::PostgresNode& node, const NodeStatus& status, Page& page) {
-  page.add("matriarch_commits_protected", "gauge", "Value is 1 if Postgres runs with the library of matriarch.protect_commits.", status.has_positions && node.protects_commits);
+  page.add("matriarch_commits_protected", "gauge", "Value is 1 if Postgres has loaded the matriarch_commits module (matriarch.protect_commits).", status.has_positions && node.protects_commits);
   if (!status.has_positions || !status.is_primary) return;
-  page.describe("matriarch_consumer_lag_bytes", "gauge", "WAL of the primary that the consumer of a logical slot has not confirmed.");
+  page.describe("matriarch_consumer_lag_bytes", "gauge", "WAL on the primary that the consumer of a logical slot has not confirmed.");
   for (const auto& slot : node.slots) {
     if (!slot.logical) continue;
     page.sample(fmt::format("{}", model::bytes_behind(slot.confirmed_flush_lsn, node.lsn)),
@@ -173,7 +173,7 @@ void add_consumers(const model::PostgresNode& node, const NodeStatus& status, Pa
 }
 
 void add_phases(const FailoverPhases& phases, Page& page) {
-  page.describe("matriarch_failover_phase_seconds", "histogram", "Time that each phase of this node's promotions took.");
+  page.describe("matriarch_failover_phase_seconds", "histogram", "Duration of each phase of this node's promotions.");
   for (const auto& [phase, histogram] : phases.histograms()) {
     const std::string label = fmt::format("phase=\"{}\"", phase);
     for (std::size_t i = 0; i < Histogram::kBounds.size(); ++i) {
@@ -188,52 +188,52 @@ void add_phases(const FailoverPhases& phases, Page& page) {
 void add_own(const Reading& reading, const NodeStatus& status, const ApiCounters& counters, Page& page) {
   const double margin = status.holds_lease ? std::chrono::duration<double>(reading.lease.valid_until - reading.now).count() : 0.0;
   page.add("matriarch_lease_held", "gauge", "Value is 1 while this node holds a valid leader lease.", status.holds_lease);
-  page.add("matriarch_lease_margin_seconds", "gauge", "Time until the leader lease runs out, 0 without one.", margin);
+  page.add("matriarch_lease_margin_seconds", "gauge", "Time until the leader lease expires, 0 if this node holds none.", margin);
   page.add("matriarch_lease_term", "gauge", "Term of the last lease acquired by this node.", reading.lease.term);
-  page.add("matriarch_lease_longest_renewal_seconds", "gauge", "Longest time that renewing the leader lease took since the start, failed attempts included.",
+  page.add("matriarch_lease_longest_renewal_seconds", "gauge", "Longest leader lease renewal since the agent started, including failed attempts.",
            std::chrono::duration<double>(reading.lease.longest_renewal).count());
-  page.add("matriarch_store_round_trip_seconds", "gauge", "Time that the last renewal of this node's session or lease took.",
+  page.add("matriarch_store_round_trip_seconds", "gauge", "Duration of the last renewal of this node's session or lease.",
            std::chrono::duration<double>(reading.lease.round_trip).count());
-  page.add("matriarch_store_reachable", "gauge", "Value is 1 while the view of the store is current.", status.store_available);
+  page.add("matriarch_store_reachable", "gauge", "Value is 1 while this node's view of the store is current.", status.store_available);
   if (reading.snapshot) {
     const auto age = std::chrono::duration<double>(reading.now - reading.snapshot->decided_at).count();
     page.add("matriarch_decision_age_seconds", "gauge", "Time since the agent's last decision.", age);
     page.describe("matriarch_rule", "gauge", "The rule that fired last.");
     page.sample("1", fmt::format("table=\"{}\",rule=\"{}\"", escape_label(reading.snapshot->decision.table), escape_label(reading.snapshot->decision.rule)));
-    page.add("matriarch_task_running", "gauge", "Value is 1 while a long operation on PostgreSQL runs.", reading.snapshot->seen.task.has_value());
+    page.add("matriarch_task_running", "gauge", "Value is 1 while the agent runs a long task on PostgreSQL, such as a start, rewind or base backup.", reading.snapshot->seen.task.has_value());
   }
-  page.describe("matriarch_api_answers_total", "counter", "Answers of the REST API by status.");
+  page.describe("matriarch_api_answers_total", "counter", "REST API responses by HTTP status code.");
   for (const auto& [code, count] : counters.answers) page.sample(fmt::format("{}", count), fmt::format("code=\"{}\"", code));
   const auto left = [&](model::WallTime end) { return std::chrono::duration<double>(end - reading.wall_now).count(); };
   if (counters.certificate_end) {
-    page.add("matriarch_api_certificate_seconds_left", "gauge", "Time until the API's certificate, or its authority, ends.", left(*counters.certificate_end));
+    page.add("matriarch_api_certificate_seconds_left", "gauge", "Time until the REST API's certificate or its CA certificate expires.", left(*counters.certificate_end));
   }
   if (counters.store_certificate_end) {
-    page.add("matriarch_store_certificate_seconds_left", "gauge", "Time until this node's certificate for the store, or its authority, ends.", left(*counters.store_certificate_end));
+    page.add("matriarch_store_certificate_seconds_left", "gauge", "Time until this node's store certificate or its CA certificate expires.", left(*counters.store_certificate_end));
   }
   if (counters.log_lines_dropped) {
-    page.add("matriarch_log_lines_dropped_total", "counter", "Lines of PostgreSQL's log that its disk did not take.", *counters.log_lines_dropped);
+    page.add("matriarch_log_lines_dropped_total", "counter", "Lines of PostgreSQL's log that could not be written to disk.", *counters.log_lines_dropped);
   }
   if (counters.store_disk) {
-    page.describe("matriarch_store_fsync_seconds", "gauge", "Time that the disk of the consensus directory took for a write, of the last 1000 at most.");
+    page.describe("matriarch_store_fsync_seconds", "gauge", "Write latency of the consensus directory's disk, over at most the last 1000 writes.");
     const auto sample = [&](double value, const char* quantile) { page.sample(fmt::format("{}", value), fmt::format("quantile=\"{}\"", quantile)); };
     sample(counters.store_disk->median, "0.5");
     sample(counters.store_disk->p99, "0.99");
     sample(counters.store_disk->longest, "1");
   }
-  if (!counters.status.checks.empty()) page.describe("matriarch_check", "gauge", "A check of `matriarch status` for the whole cluster, as seen from here: 0 ok, 1 failed, 2 unknown.");
+  if (!counters.status.checks.empty()) page.describe("matriarch_check", "gauge", "State of a cluster-wide check of `matriarch status`, as seen from this node: 0 ok, 1 failed, 2 unknown.");
   for (const CheckResult& check : counters.status.checks) {
     page.sample(fmt::format("{}", static_cast<int>(check.state)), fmt::format("check=\"{}\",level=\"{}\"", escape_label(check.name), escape_label(check.severity)));
   }
-  if (!counters.status.promises.empty()) page.describe("matriarch_promise", "gauge", "A promise of `matriarch status`, as seen from here: 0 kept, 1 not kept, 2 unknown, 3 not asked for.");
+  if (!counters.status.promises.empty()) page.describe("matriarch_promise", "gauge", "State of a guarantee of `matriarch status`, as seen from this node: 0 holds, 1 does not hold, 2 unknown, 3 not configured.");
   for (const PromiseResult& promise : counters.status.promises) {
     page.sample(fmt::format("{}", static_cast<int>(promise.state)), fmt::format("promise=\"{}\"", escape_label(promise.name)));
   }
   if (counters.status.failover_seconds) {
-    page.add("matriarch_expected_failover_seconds", "gauge", "Expected time without writes if the primary's host were lost now.", *counters.status.failover_seconds);
+    page.add("matriarch_expected_failover_seconds", "gauge", "Expected time without writes if the primary's host failed now.", *counters.status.failover_seconds);
   }
   add_phases(counters.failovers, page);
-  page.add("matriarch_api_seconds_total", "counter", "Time spent answering requests.", counters.seconds);
+  page.add("matriarch_api_seconds_total", "counter", "Time spent answering REST API requests.", counters.seconds);
 }
 
 }  // namespace

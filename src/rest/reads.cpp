@@ -103,7 +103,7 @@ void Reads::warn_of_unreadable_limit(const Target& target) {
   const auto text = target.parameter("lag");
   if (!text || text->size() > 32 || unreadable_limits_.size() >= kMost || model::parse_integer(*text, "B")) return;
   if (unreadable_limits_.emplace(*text).second) {
-    journal_.log(ports::Level::kWarning, fmt::format("API: lag={} is not a size (as in 10MB) and limits nothing", *text));
+    journal_.log(ports::Level::kWarning, fmt::format("API: lag={} is not a valid size (such as 10MB), so the limit is ignored", *text));
   }
 }
 

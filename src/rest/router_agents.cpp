@@ -28,27 +28,32 @@ boost::json::array RouterAgents::probe(const model::DynamicSettings& dynamic, mo
     const LastWord& word = last_words_.at(router);
     if (now >= word.at + kLongestSilence) {
       findings.push_back(boost::json::object{
-          {"says", fmt::format("does not hear from the follower of {}, which may miss the next primary", router)}});
+          {"says",
+           fmt::format("has not heard from the router agent of {}, so that router may miss the next change of primary",
+                       router)}});
     } else if (word.state == "stale") {
       findings.push_back(boost::json::object{
           {"says",
-           fmt::format("hears that {} cannot read the users and pg_hba, or cannot apply them: it learns of no change",
-                       router)},
-          {"next", listed.route_again().text() + "; if that changes nothing: journalctl -u 'matriarch-*'"}});
+           fmt::format(
+               "reports that {} cannot read or apply the users and pg_hba, so that router misses changes to them",
+               router)},
+          {"next", listed.route_again().text() + "; if that does not help: journalctl -u 'matriarch-*'"}});
     } else if (word.state == "misinforms") {
       findings.push_back(boost::json::object{
-          {"says", fmt::format("hears that {} gives new clients outdated settings of the server", router)},
-          {"next", "on the router's host: journalctl -u 'matriarch-*'        (it names the settings)"}});
+          {"says", fmt::format("reports that {} gives new clients outdated server settings", router)},
+          {"next", "on the router's host: journalctl -u 'matriarch-*'        (the log names the settings)"}});
     } else if (word.state == "unverified" && listed.is_pooler()) {
-      findings.push_back(boost::json::object{{"says", fmt::format("has not yet heard of a login through {}", router)},
-                                             {"unknown", true},
-                                             {"excused", true}});
+      findings.push_back(
+          boost::json::object{{"says", fmt::format("has no report yet of a successful connection through {}", router)},
+                              {"unknown", true},
+                              {"excused", true}});
     } else if (word.state == "closed") {
       findings.push_back(boost::json::object{
-          {"says", fmt::format("hears that {} cannot resolve a name in pg_hba, and applies its line to all other hosts",
-                               router)},
+          {"says",
+           fmt::format("reports that {} cannot resolve a host name in pg_hba, and applies that line to all other hosts",
+                       router)},
           {"next",
-           "on the router's host: journalctl -u 'matriarch-*'        (it names that host: write its address "
+           "on the router's host: journalctl -u 'matriarch-*'        (the log names the host: use its IP address "
            "instead)"}});
     }
   }

@@ -1,7 +1,8 @@
-// Whether each listed router still has a follower, the process that points it at the primary. A follower asks every
-// member for /cluster?router=NAME, and adds its state as `users`: "fresh"; "stale" while it cannot read or apply the
-// users and pg_hba; "closed" while it cannot resolve a name in pg_hba; for PgBouncer, "unverified" until a login has
-// shown the server's present settings, and "misinforms" while logins keep showing others.
+// Whether each listed router still has its router agent, the process that points it at the primary. A router agent asks
+// every member for /cluster?router=NAME, and adds its state as `users`: "fresh"; "stale" while it cannot read or apply
+// the users and pg_hba; "closed" while it cannot resolve a name in pg_hba; for PgBouncer, "unverified" until a test
+// connection has shown the server's current settings, and "misinforms" while test connections keep showing other
+// settings.
 #pragma once
 
 #include <boost/json/array.hpp>

@@ -1,4 +1,5 @@
-// An answer that is costly to make: it is made once for all who ask meanwhile, and goes on when they hang up.
+// An answer that is costly to compute. It is computed once for all clients that ask meanwhile, and the computation
+// continues if they hang up.
 #pragma once
 
 #include <functional>
@@ -8,15 +9,15 @@
 
 namespace matriarch::rest {
 
-// On one executor, which must not run any more when this is destroyed.
+// On one executor, which must have stopped when this object is destroyed.
 class SharedAnswer {
  public:
   using Make = std::function<boost::asio::awaitable<Answer>()>;
-  // An answer is given again for as long as it `keeps`.
+  // An answer is reused for the time `keeps`.
   SharedAnswer(const boost::asio::any_io_executor& executor, Make make, model::Milliseconds keeps)
       : executor_(executor), make_(std::move(make)), keeps_(keeps), made_(executor) {}
 
-  // 503 with `if_late` when it is not made within `patience`.
+  // Returns 503 with `if_late` if the answer is not ready within `patience`.
   boost::asio::awaitable<Answer> get(model::Milliseconds patience, const char* if_late);
 
  private:

@@ -18,7 +18,7 @@ namespace {
 using model::ApiRole;
 
 constexpr std::size_t kMostLoginsWaiting = 16, kMostLoginsOfAHost = 4;
-constexpr const char* kNeededRoleHeader = "X-Matriarch-Needs-Role";  // the dashboard then asks for another login
+constexpr const char* kNeededRoleHeader = "X-Matriarch-Needs-Role";  // the dashboard then asks for other credentials
 constexpr std::array kOperatorRoutes{Route::kPostRestart,      Route::kDeleteRestart, Route::kPostSwitchover,
                                      Route::kDeleteSwitchover, Route::kPostFailover,  Route::kReinitialize,
                                      Route::kReload,           Route::kCommand,       Route::kWarmCache};
@@ -27,7 +27,7 @@ boost::asio::awaitable<bool> compare_with_hash(std::string password, std::string
   co_return net::password_matches(password, hash);
 }
 
-// Without what `pause`, `resume` and `maintenance` write.
+// The document without the keys that `pause`, `resume` and `maintenance` write.
 boost::json::object without_maintenance(boost::json::object document) {
   document.erase("pause");
   auto* own = document.contains("matriarch") ? document.at("matriarch").if_object() : nullptr;
@@ -62,7 +62,7 @@ boost::asio::awaitable<std::optional<Answer>> Passwords::refuse(std::string pass
   const auto known = right_.find(hash);
   if (known != right_.end() && net::equals_in_constant_time(known->second, password)) co_return std::nullopt;
   if (waiting_.size() >= kMostLoginsWaiting || waiting_.count(from) >= kMostLoginsOfAHost)
-    co_return text(429, "too many logins are being checked: try again");
+    co_return text(429, "too many authentication attempts are in progress: try again");
   if (!thread_) thread_.emplace(1);
   const auto place = waiting_.insert(from);
   auto comparing = compare_with_hash(password, hash);
@@ -78,7 +78,8 @@ std::optional<Answer> refuse_role(ApiRole role, Route route, const net::HttpRequ
   const ApiRole needed = role_for(route, request, cluster);
   if (role >= needed) return std::nullopt;
   const bool needs_admin = needed == ApiRole::kAdmin;
-  Answer refusal = text(403, needs_admin ? "this needs the role admin" : "this needs the role operator or admin");
+  Answer refusal = text(
+      403, needs_admin ? "this request requires the admin role" : "this request requires the operator or admin role");
   refusal.headers.push_back({kNeededRoleHeader, needs_admin ? "admin" : "operator"});
   return refusal;
 }

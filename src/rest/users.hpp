@@ -16,7 +16,7 @@
 
 namespace matriarch::rest {
 
-// Hashes are computed beside the API's thread, one at a time, and once for a password that is right.
+// Hashes are computed on a separate thread, one at a time, and only once for a correct password.
 class Passwords {
  public:
   // 401 for a wrong password, 429 while too many logins wait, nothing for the right password. REQUIRES: the caller

@@ -51,7 +51,8 @@ Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& a
 Candidate own_candidate(const model::Observation& seen, const model::Memory& memory) {
   const model::Evidence& evidence = memory.evidence;
   const model::PostgresNode& server = seen.postgres;
-  // Where nothing was published for this node, and a restart took what its agent saw, it needs all that the leader had.
+  // If no position was published for this node, and a restart erased what its agent saw, the node needs all the WAL
+  // that the leader had.
   const model::Lsn witnessed = evidence.kept_up_to.known() ? evidence.kept_up_to : seen.cluster().status.optime;
   const model::Lsn had = model::published_position(seen.cluster(), seen.me()).value_or(witnessed);
   const bool is_standby = !server.is_primary && server.role != model::PostgresRole::kPromoted;

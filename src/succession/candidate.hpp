@@ -8,26 +8,27 @@
 namespace matriarch::succession {
 
 enum class Completeness {
-  kComplete,    // it has every commit that it ever confirmed
-  kUnproven,    // it was started since, and may be an older copy
-  kReplaying,   // the same, and it may have more than its position shows
-  kRolledBack,  // it has less than it had: it is an older copy, or its WAL is still being replayed
+  kComplete,    // it has every commit that it ever acknowledged
+  kUnproven,    // it has been restarted, and may be an older copy
+  kReplaying,   // like kUnproven, and it may have more WAL than its position shows
+  kRolledBack,  // it has less WAL than it had: it is an older copy, or its WAL is still being replayed
 };
 
-// It has served under this agent; or, since its start, has reached a position that it asked the leader for.
+// A server is complete if it has served under this agent, or has since its start reached a position that it asked the
+// leader for.
 bool is_complete(const model::PostgresNode& server, const model::Evidence& evidence);
-// The end of a primary's WAL. Nothing: the answer is not that of a primary on this timeline.
+// The end of a primary's WAL. Nothing if the answer is not that of a primary on this timeline.
 std::optional<model::Lsn> end_of_primary(const model::PeerStatus& answer, model::Timeline timeline);
 
 struct Candidate {
   model::MemberName name;
   Position at;
-  model::Timeline timeline_of_data;  // `at` may have the one that its receiver only asks for
+  model::Timeline timeline_of_data;  // `at` may have a timeline that the WAL receiver has only requested
   model::Lsn whole_records_to;       // `at` may lie within a record that was never finished
-  model::Lsn had;                    // at least
+  model::Lsn had;                    // a position that it is known to have reached before
   Completeness has = Completeness::kComplete;
-  bool is_replaying = false;      // then `at` may be too low, whatever it has
-  bool may_have_own_wal = false;  // then its timeline may only share a number with that of the others
+  bool is_replaying = false;      // then `at` may be too low, whatever `has` says
+  bool may_have_own_wal = false;  // then its timeline may share only its number with that of the others
   bool is_standby = true;
   model::Tags tags;
   std::string site;
@@ -36,7 +37,7 @@ struct Candidate {
   bool lacks_slots = false;
   std::optional<model::WallTime> saw_store_at;
   bool would_lead_as_furthest = true;  // Patroni does not
-  bool has_cut = false;                // for this version of /sync, before `at` was measured
+  bool has_cut = false;                // it disconnected for this version of /sync, before `at` was measured
   bool has_strayed = false;
   model::Milliseconds replay_takes{0};
 };

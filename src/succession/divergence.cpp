@@ -27,7 +27,8 @@ bool has_strayed(const model::Comparison& comparison, const model::PostgresNode&
   if (end != lines.end() && end->lsn.known() && server.replayed > end->lsn) return true;
   if (!server.may_have_own_wal) return false;
   if (comparison.state == model::RewindState::kNeeded) return true;
-  if (!cluster.status.optime.known()) return false;  // a restore has begun anew, and nobody has led since
+  // A restore has reset the cluster, and there has been no leader since.
+  if (!cluster.status.optime.known()) return false;
   if (!own.known() || !last.known() || own >= last) return last.known() && own > last;
   // The beginning of the history may have been cut off.
   return !lines.empty() && own > lines.front().timeline && end == lines.end();

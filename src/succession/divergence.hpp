@@ -1,4 +1,4 @@
-// A member with WAL that the leader lacks, for its own rules and for what it tells others.
+// Recognizes a member with WAL that the leader lacks, for its own rules and for what it reports to others.
 #pragma once
 
 #include "model/memory.hpp"
@@ -9,13 +9,13 @@ namespace matriarch::succession {
 // Unknown control data counts as "possible": pg_rewind itself refuses what it cannot do.
 bool can_be_rewound(const model::PostgresSettings& settings, const model::PostgresNode& server);
 
-// The comparison has found it, and the server has not shown otherwise by streaming the leader's timeline. Its receiver
-// may call itself streaming all the same, at each attempt.
+// The comparison has found a divergence, and the server has not disproved it by streaming the leader's timeline. The
+// WAL receiver of a diverged server may still report "streaming" briefly at each attempt.
 bool has_diverged(const model::Comparison& comparison, const model::PostgresNode& server,
                   const model::Cluster& cluster);
 
-// It has written or replayed what the last leader did not have. So its position does not say how much it has of that
-// leader's WAL. Without a leader to compare with, the store's history tells.
+// The server has written or replayed WAL that the last leader did not have, so its position does not say how much of
+// that leader's WAL it has. Without a leader to compare with, the store's history decides.
 bool has_strayed(const model::Comparison& comparison, const model::PostgresNode& server, const model::Cluster& cluster);
 
 }  // namespace matriarch::succession

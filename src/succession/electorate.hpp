@@ -18,13 +18,13 @@ struct Electorate {
   Purpose purpose = Purpose::kAutomatic;
   model::MemberName former_leader;
   std::set<model::MemberName> asked;
-  std::vector<Candidate> answered;             // after the leader had gone
-  model::Instant::duration waited{0};          // since then
-  model::Instant::duration waited_running{0};  // of that, since the candidate's server is up
+  std::vector<Candidate> answered;             // after the leader was gone
+  model::Instant::duration waited{0};          // since the leader was gone
+  model::Instant::duration waited_running{0};  // the part of `waited` in which the candidate's server was up
   model::Milliseconds ttl{0};
   model::WallTime now{};
-  bool is_takeover = false;    // the leader on record may still run
-  model::Troubles borne = {};  // by a leader that gives way: they do not speak against a successor
+  bool is_takeover = false;    // a fast failover: the leader on record may still run
+  model::Troubles borne = {};  // faults that the outgoing leader has too: they do not count against a successor
 
   bool is_synchronous() const { return settings.synchronous() && cluster.sync.active(); }
   // Also while a quorum is still recorded although the configured mode is another.
@@ -42,7 +42,7 @@ struct Electorate {
     return found == answered.end() ? nullptr : &*found;
   }
   bool has_waived(const Waiver& waiver) const { return waited > waiver.after(ttl); }
-  // What a standby had says nothing while it may still confirm more.
+  // A standby's position proves nothing while the standby may still acknowledge more commits.
   bool needs_cuts() const {
     return is_synchronous() && (is_takeover || (somebody_is_deposed(cluster.sync) && !has_waived(kCut)));
   }

@@ -7,9 +7,9 @@
 namespace matriarch::succession {
 
 std::string why_no_offer(const model::Cluster& cluster, const model::DynamicSettings& settings) {
-  if (!settings.takeover) return "it is off";
+  if (!settings.takeover) return "fast failover is off";
   if (settings.standby_cluster) return "this is a standby cluster";
-  if (!settings.synchronous()) return "it needs a synchronous mode";
+  if (!settings.synchronous()) return "fast failover needs a synchronous mode";
   for (const auto& [name, member] : cluster.members) {
     if (!member.notes.knows_fence) return fmt::format("{} runs Patroni or PostgreSQL 12", name);
   }
@@ -30,8 +30,8 @@ bool is_standby_on(const model::Member& member, model::Timeline timeline) {
   return member.role == "replica" && timeline.known() && member.timeline == timeline;
 }
 
-// Some causes, such as a full disk, follow the lead from node to node. Changes are counted by the timelines in the
-// history, so a primary that is merely started again does not count.
+// Some causes, such as a full disk, follow the primary role from node to node. Changes are counted by the timelines in
+// the history, so a primary that is merely restarted does not count.
 int changes_too_many(const model::Cluster& cluster, const model::DynamicSettings& settings, model::WallTime now) {
   const int most = settings.failover_backoff_after;
   if (most == 0 || !cluster.history) return 0;

@@ -6,14 +6,15 @@
 
 namespace matriarch::succession {
 
-// The condition that is missing; empty: the leader may offer a take-over, if it has a synchronous standby.
+// The condition that is missing. Empty if the leader may offer a fast failover, provided that it has a synchronous
+// standby.
 std::string why_no_offer(const model::Cluster& cluster, const model::DynamicSettings& settings);
 bool is_offered(const model::Cluster& cluster);
 
 // A former primary may still run and have standbys, whatever the leader key says.
 bool somebody_is_deposed(const model::SyncKey& record);
 
-// As its own member key says.
+// According to the member's own key.
 bool is_standby_on(const model::Member& member, model::Timeline timeline);
 
 // Counts the unplanned changes of the primary within failover_window: 1 when they reach failover_backoff_after, and one

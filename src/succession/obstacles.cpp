@@ -11,19 +11,19 @@ Obstacle when(bool holds, std::string_view says) {
   return holds ? Obstacle(says) : std::nullopt;
 }
 
-// A primary that leads by consent would not know of it (docs/reference/invariants.md S14).
+// A primary in failsafe mode would not know of this member (docs/reference/invariants.md S14).
 bool is_outside_failsafe(const Candidate& member, const Electorate& all) {
   const auto& listed = all.cluster.failsafe;
   return all.settings.failsafe_mode && listed && !listed->empty() && !listed->contains(member.name);
 }
 
-// The synchronous set has every confirmed commit, however far the leader's own position ran ahead.
+// The synchronous set has every acknowledged commit, however far the leader's own position ran ahead.
 bool lags(const Candidate& candidate, const Electorate& all) {
   const auto allowed = static_cast<std::uint64_t>(std::max<std::int64_t>(all.settings.maximum_lag_on_failover, 0));
   return !all.is_in_set(candidate.name) && model::bytes_behind(candidate.at.lsn, all.cluster.status.optime) > allowed;
 }
 
-// A member of the synchronous set has the confirmed commits, whatever else it has.
+// A member of the synchronous set has the acknowledged commits, whatever else it has.
 bool has_diverged(const Candidate& member, const Electorate& all) {
   return member.has_strayed && !all.is_in_set(member.name);
 }
@@ -32,7 +32,7 @@ bool lacks_tablespace(const Candidate& member) {
   return has_trouble(member.handicaps, model::TroubleKind::kTablespaceMissing);
 }
 
-// The first that could win, and of which `is_better` holds.
+// The first member that could win, and for which `is_better` holds.
 const Candidate* rival(const Electorate& all, const auto& is_better) {
   return all.first([&](const Candidate& other) {
     const bool is_cut_off = other.saw_store_at && all.now - *other.saw_store_at > all.ttl;
@@ -54,13 +54,13 @@ bool has_votes(const Candidate& candidate, const Electorate& all) {
                                        : may_lead_as_furthest(candidate, all);
 }
 
-// After a while the votes alone decide: a better candidate may be unable to lead, as a former primary with WAL of its
-// own is.
+// After a while the votes alone decide, because a better candidate may be unable to become the leader, such as a former
+// primary with WAL of its own.
 bool votes_decide(const Candidate& candidate, const Electorate& all) {
   return all.counts_votes() && all.has_waived(kBetterCandidate) && has_votes(candidate, all);
 }
 
-// What only the former leader has was never confirmed.
+// WAL that only the former leader has was never acknowledged.
 Obstacle peer_ahead(const Candidate& candidate, const Electorate& all) {
   const auto* ahead =
       rival(all, [&](const Candidate& other) { return !all.led_last(other.name) && is_ahead(other, candidate, all); });
@@ -83,23 +83,24 @@ Obstacle peer_preferred(const Candidate& candidate, const Electorate& all) {
   if (higher == nullptr || votes_decide(candidate, all)) return {};
   const auto [is_there, own] = rank(candidate);
   if (is_there != rank(*higher).first)
-    return fmt::format("{} has the same WAL, and its site {} comes first", higher->name, higher->site);
+    return fmt::format("{} has the same WAL position, and its site {} is preferred", higher->name, higher->site);
   return fmt::format("{} has equally tolerable WAL position and priority {}, while this node has priority {}",
                      higher->name, higher->tags.failover_priority(), own);
 }
 
-// This holds only for a moment: the other's key tells that it waits for no slots, not that it has them.
+// This obstacle holds only briefly: the other member's key says that it waits for no slots, not that it has them.
 Obstacle peer_has_slots(const Candidate& candidate, const Electorate& all) {
   const auto* better = equal_rival(candidate, all, [](const auto& other) { return !other.lacks_slots; });
   if (better == nullptr || !candidate.lacks_slots || all.waited >= kWithSlots.after()) return {};
-  return fmt::format("{} has the same WAL, and the permanent logical slots that are missing here", better->name);
+  return fmt::format("{} has the same WAL position, and has the permanent logical slots that this node lacks",
+                     better->name);
 }
 
 Obstacle members_silent(const Candidate& candidate, const Electorate& all) {
   const auto awaited = awaited_members(candidate, all);
   if (awaited.empty()) return {};
-  return fmt::format("waiting up to {} s for the members to say how far they are: {}", kEveryMember.milliseconds / 1000,
-                     fmt::join(awaited, ", "));
+  return fmt::format("waiting up to {} s for these members to report their WAL positions: {}",
+                     kEveryMember.milliseconds / 1000, fmt::join(awaited, ", "));
 }
 
 Obstacle not_furthest(const Candidate& candidate, const Electorate& all) {
@@ -111,7 +112,7 @@ Obstacle not_furthest(const Candidate& candidate, const Electorate& all) {
            is_further(other, candidate, all);
   });
   if (further == nullptr) return {};
-  return fmt::format("{} has more WAL, and too few servers are complete to show that it was never confirmed",
+  return fmt::format("{} has more WAL, and too few servers are complete to prove that this WAL was never acknowledged",
                      further->name);
 }
 
@@ -131,16 +132,16 @@ Obstacle obstacle(Reason reason, const Candidate& candidate, const Electorate& a
     case Reason::kOutsideSyncSet:
       return when(all.is_outside_set(candidate.name) && !all.counts_votes() && !is_forced &&
                       !may_lead_as_furthest(candidate, all),
-                  "this node was not a synchronous standby and may lack confirmed commits");
+                  "this node was not a synchronous standby and may lack acknowledged commits");
     case Reason::kWentBack:
       return when(all.is_in_set(candidate.name) && candidate.has == Completeness::kRolledBack && !is_forced,
-                  "the data here is older than what this node had confirmed");
+                  "this node's data is older than commits that it has already acknowledged");
     case Reason::kDiverged:
       return when(has_diverged(candidate, all) && !is_forced,
-                  "this node has diverged, and lacks all that was committed since");
+                  "this node's timeline has diverged, and it lacks all later commits");
     case Reason::kLacksTablespace:
       return when(lacks_tablespace(candidate) && !is_forced,
-                  "a tablespace here is missing, or lacks confirmed commits");
+                  "a tablespace on this node is missing, or lacks acknowledged commits");
     case Reason::kLagging:  // after a request the published position may be the old leader's last checkpoint
       return when(all.purpose == Purpose::kAutomatic && lags(candidate, all),
                   "My wal position exceeds maximum replication lag");
@@ -157,7 +158,7 @@ Obstacle obstacle(Reason reason, const Candidate& candidate, const Electorate& a
     case Reason::kPeerHasSlots:
       return peer_has_slots(candidate, all);
     case Reason::kVotesMissing:
-      return when(all.counts_votes() && !has_votes(candidate, all), "not enough votes of the synchronous set");
+      return when(all.counts_votes() && !has_votes(candidate, all), "not enough votes from the synchronous standbys");
     case Reason::kMembersSilent:
       return members_silent(candidate, all);
     case Reason::kNotFurthest:
@@ -178,9 +179,9 @@ Obstacle refusal(const Candidate& member, const Electorate& all) {
   if (const auto handicaps = handicaps_of(member.handicaps, all.borne); !handicaps.empty()) {
     if (has_trouble(handicaps, model::TroubleKind::kHealthCommand)) return it("fails its health command");
     const bool is_of_disks = troubles_of(handicaps, model::Topic::kDisks) == handicaps;
-    return it((is_of_disks ? "has trouble with its disk: " : "is unfit: ") + to_text(handicaps));
+    return it((is_of_disks ? "has a disk fault: " : "is unfit to serve: ") + to_text(handicaps));
   }
-  if (has_diverged(member, all)) return it("has diverged by writes of its own");
+  if (has_diverged(member, all)) return it("has diverged because of its own writes");
   if (has(Reason::kOutsideFailsafe)) return it("is not in the failsafe topology");
   if (has(Reason::kWentBack) || has(Reason::kLagging)) return it("exceeds maximum replication lag");
   if (!has(Reason::kTimelineUnknown) && !has(Reason::kTimelineBehind)) return {};
@@ -193,7 +194,7 @@ bool can_go_on_from(Position end, const Candidate& member, const model::Troubles
          has_all(member.at, end);
 }
 
-// WAL of its own is another history, unless it is that of the leader from which the holder has its WAL.
+// A member's own WAL is a different history, unless the member is the former leader from which the holder got its WAL.
 bool can_stand_in_for(const Candidate& holder, const Candidate& member, const Electorate& all) {
   const bool shows_all_it_has = holder.has == Completeness::kComplete || holder.has == Completeness::kUnproven;
   const bool has_same_history = member.at.timeline.known() && member.at.timeline == holder.at.timeline &&

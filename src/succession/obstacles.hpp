@@ -1,4 +1,5 @@
-// What keeps a candidate from leading. The race, the promotion, a leader that gives way and `status` all ask here.
+// What keeps a candidate from being promoted. The race, the promotion, a leader that hands over and `status` all ask
+// here.
 #pragma once
 
 #include "succession/electorate.hpp"
@@ -26,19 +27,20 @@ enum class Reason {
   kNotFurthest,
 };
 
-// In the candidate's own words, which are Patroni's where it has some; nothing: this reason does not hold.
+// The candidate's own message, which is Patroni's where Patroni has one. Nothing if this reason does not hold.
 using Obstacle = std::optional<std::string>;
 Obstacle obstacle(Reason reason, const Candidate& candidate, const Electorate& all);
 
 bool may_be_promoted(const Candidate& member);
-// Why a leader must not count on this member to take over, in the leader's words.
+// Why a leader must not count on this member as its successor, as the leader's message.
 Obstacle refusal(const Candidate& member, const Electorate& all);
-// It has everything up to there, and is fit but for what is `borne`.
+// The member has all WAL up to `end`, and is fit apart from the faults in `borne`.
 bool can_go_on_from(Position end, const Candidate& member, const model::Troubles& borne = {});
-// `holder` was elected, and has confirmed nothing since. So a member with all its WAL has every confirmed commit
-// (docs/reference/invariants.md S5).
+// `holder` was elected, and has acknowledged nothing since. So a member with all of the holder's WAL has every
+// acknowledged commit (docs/reference/invariants.md S5).
 bool can_stand_in_for(const Candidate& holder, const Candidate& member, const Electorate& all);
-// Enough of those who answered could, without the loss of a confirmed commit, if the leader were killed at `end`.
+// Enough of the members that answered could succeed the leader, without the loss of an acknowledged commit, if it were
+// killed at `end`.
 bool can_take_over(Position end, const Electorate& all);
 
 }  // namespace matriarch::succession

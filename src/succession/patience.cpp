@@ -33,7 +33,7 @@ Milliseconds patience(const DynamicSettings& settings, std::int64_t false_alarms
          (probes_borne(settings, false_alarms) - probes_borne(settings, 0)) * probe_interval(settings);
 }
 
-// The first probe may be lost at the very beginning of the silence.
+// The first probe may be lost at the very start of the outage.
 Milliseconds silence_of_host_borne(const DynamicSettings& settings) {
   const Milliseconds by_lease = model::silence_of_store_borne(settings.timing);
   if (!settings.takeover || !settings.synchronous()) return by_lease;

@@ -1,4 +1,5 @@
-// Who has more WAL. The order is partial: Patroni and a promotion by hand begin timelines that nobody has claimed.
+// Which member has more WAL. The order is partial: Patroni and a manual promotion start timelines that nobody has
+// claimed.
 #pragma once
 
 #include "model/peer.hpp"
@@ -6,7 +7,7 @@
 
 namespace matriarch::succession {
 
-// A timeline that is not known counts as that of the other side.
+// An unknown timeline counts as equal to the one that it is compared with.
 struct Position {
   model::Timeline timeline;
   model::Lsn lsn;
@@ -17,7 +18,7 @@ Position position_of(const model::PostgresNode& server);
 // kForked: the one on the earlier timeline has more bytes, so each has WAL that the other lacks.
 enum class Order { kBehind, kEqual, kAhead, kForked, kUnknown };
 
-// How `one` stands to `other`. WAL on a timeline that `history` has left counts only up to where it was left.
+// How `one` compares with `other`. WAL on a timeline that has ended in `history` counts only up to that end.
 Order compare(Position one, Position other, const std::optional<model::HistoryKey>& history);
 
 inline bool is_beyond(Position at, model::Timeline timeline) {

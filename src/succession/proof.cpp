@@ -22,8 +22,8 @@ bool none_has_more(const Candidate& candidate, const Electorate& all, Completene
   };
   const bool votes_itself = has_vote(candidate) && own <= at_least;
   if (votes_itself && all.led_last(candidate.name)) return true;
-  // A member votes even if it may not be promoted itself. One on a later timeline does not: commits may have been
-  // confirmed there, however short it is.
+  // A member votes even if it may not be promoted itself. A member on a later timeline does not: commits may have been
+  // acknowledged on that timeline, however short it is.
   const auto votes = [&](const Candidate& other) {
     return has_vote(other) && other.has <= at_least && other.is_standby && other.at.lsn.known() &&
            !is_ahead(other, candidate, all) && !is_on_later_timeline(other.at, candidate.at);

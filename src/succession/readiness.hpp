@@ -6,9 +6,9 @@
 
 namespace matriarch::succession {
 
-// Empty: it has caught up.
+// Empty if the candidate has caught up.
 std::string why_behind(const model::CatchUp& catch_up, const model::PeerStatus& answer);
-// Its replay has little left to do, and no session holds it.
+// The member has little WAL left to replay, and no session blocks its replay.
 bool keeps_up(const model::PeerStatus& answer);
 
 }  // namespace matriarch::succession

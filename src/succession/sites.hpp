@@ -6,7 +6,7 @@
 namespace matriarch::succession {
 
 enum class SiteFit { kWanted, kLastResort, kBarred };
-// A standby without a site is neither local nor remote. To a primary without one, all are alike.
+// A standby without a site is neither local nor remote. For a primary without a site, all standbys are alike.
 SiteFit site_fit(model::CrossSite policy, const std::string& of_primary, const std::string& of_standby);
 
 }  // namespace matriarch::succession

@@ -6,7 +6,7 @@
 namespace matriarch::succession {
 namespace {
 
-// A promotion of ours claims its timeline first; any other soon stands in the history.
+// A promotion by Matriarch claims its timeline first; any other promotion soon appears in the history.
 model::Timeline newest_on_record(const model::Cluster& cluster) {
   return std::max({model::Timeline{1}, cluster.claimed_timeline, cluster.timeline()});
 }
@@ -20,8 +20,8 @@ bool is_newer_than_store(const Candidate& candidate, const Electorate& all) {
 
 }  // namespace
 
-// Each confirmed commit is on two members of the set, so the set is waited for. Where the record names the leader
-// alone, any standby may have been the second, so all members are.
+// Each acknowledged commit is on two members of the set, so the set is waited for. Where the record names only the
+// leader, any standby may have been the second member, so all members are waited for.
 std::set<model::MemberName> awaited_members(const Candidate& candidate, const Electorate& all) {
   const bool needs_nobody = is_proven(candidate, all) && !is_newer_than_store(candidate, all);
   if (needs_nobody || all.waited_running >= kEveryMember.after()) return {};
@@ -41,7 +41,7 @@ std::set<model::MemberName> awaited_members(const Candidate& candidate, const El
   return awaited;
 }
 
-// A later timeline is the cluster's if the last promotion claimed it, or the one that led last is on it.
+// A later timeline is the cluster's if the last promotion claimed it, or the last leader is on it.
 bool is_further(const Candidate& one, const Candidate& other, const Electorate& all) {
   if (compare(one.at, other.at, all.cluster.history) != Order::kAhead ||
       (one.may_have_own_wal && !all.led_last(one.name)))
@@ -58,7 +58,7 @@ bool may_lead_as_furthest(const Candidate& candidate, const Electorate& all) {
          none_has_more(candidate, all, Completeness::kUnproven) && !all.first(could_do_as_well);
 }
 
-// Nobody has more of a timeline than the one that wrote it.
+// No member can have more of a timeline than the member that wrote it.
 const Candidate* witness_of_older_copy(const Candidate& candidate, const Electorate& all) {
   if (!all.led_last(candidate.name) || candidate.has == Completeness::kReplaying || is_proven(candidate, all))
     return nullptr;
@@ -69,8 +69,8 @@ const Candidate* witness_of_older_copy(const Candidate& candidate, const Elector
   });
 }
 
-// A promotion by hand looks the same. Only the synchronous standbys can rule it out, by all being on a known timeline,
-// for a failover promotes one of them.
+// A manual promotion looks the same. Only the synchronous standbys can rule out a forgotten failover, by all being on a
+// known timeline, because a failover promotes one of them.
 const Candidate* witness_of_forgotten_failover(const Candidate& candidate, const Electorate& all) {
   if (!all.led_last(candidate.name) && !is_newer_than_store(candidate, all)) return nullptr;
   const model::Timeline newest = newest_on_record(all.cluster);

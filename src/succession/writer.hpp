@@ -1,4 +1,4 @@
-// Which leader has written a timeline: its WAL of that timeline is no other history.
+// Which leader wrote a timeline. That leader's own WAL on the timeline is not a diverged history.
 #pragma once
 
 #include "model/memory.hpp"
@@ -6,7 +6,7 @@
 
 namespace matriarch::succession {
 
-// The first counts: a successor calls itself the primary before it has a timeline of its own.
+// The first leader seen on a timeline counts: a successor calls itself the primary before it has a timeline of its own.
 inline bool is_new_writer(const model::Member& leader, const model::Predecessors& known) {
   return leader.role == "primary" && leader.timeline > known.timeline;
 }
@@ -15,7 +15,7 @@ inline void note_writer(const model::Member& leader, model::Predecessors& known)
   known.timeline = leader.timeline;
 }
 
-// Of the timeline that this member is on; empty: not known.
+// The writer of the timeline that this member is on; empty if unknown.
 inline model::MemberName writer_for(const Candidate& member, const model::Predecessors& known) {
   return known.timeline == member.at.timeline ? known.writer : model::MemberName();
 }

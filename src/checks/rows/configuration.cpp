@@ -1,4 +1,4 @@
-// What all members share, or ought to.
+// Checks of what all members share, or ought to share.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,18 +12,18 @@ namespace {
 const Step kEditConfig = Step::incomplete("{matriarch} edit-config {cluster}");
 constexpr const char* kOnceInstalled = "once that version is installed everywhere";
 
-// Nodes that have seen the document before this one keep it in force; a new node has the defaults.
+// Nodes that have seen the previous document keep it in force; a new node uses the defaults.
 Findings configuration_refused(const Look& look) {
   const auto accepted = accepted_configuration(look.facts);
   if (accepted) return {};
-  return {{.text = "no node accepts the dynamic configuration, so that an earlier one is in force: " +
+  return {{.text = "the dynamic configuration is invalid, so an earlier version is in force: " +
                    settings::to_sentence(accepted.error().front())}};
 }
 
 Findings configuration_doubtful(const Look& look) {
   const auto accepted = accepted_configuration(look.facts);
   if (!accepted || accepted->fallbacks.empty()) return {};
-  return {{.text = "in the dynamic configuration " + settings::to_sentence(accepted->fallbacks.front())}};
+  return {{.text = "in the dynamic configuration, " + settings::to_sentence(accepted->fallbacks.front())}};
 }
 
 // This is worth a warning because an archive_command that is ignored archives nothing.
@@ -36,7 +36,7 @@ Findings commands_ignored(const Look& look) {
   return findings;
 }
 
-// "n1 A, n2 B"; empty if all that tell a value tell the same.
+// "n1 A, n2 B"; empty if all members that report a value report the same one.
 std::string differing(const Look& look, std::string (*value_of)(const Answered&)) {
   std::set<std::string> values;
   std::vector<std::string> told;
@@ -68,7 +68,8 @@ Findings versions_differ(const Look& look) {
   const Step step =
       oldest / 10000 == newest / 10000
           ? Step::command("{matriarch} upgrade-minor {cluster} --to " + version_text(newest), kOnceInstalled)
-          : Step{"give all members the primary's major version", "see postgresql.bin_dir in their files"};
+          : Step{"run the primary's major version on all members",
+                 "see postgresql.bin_dir in their configuration files"};
   return {{.text = "members run different versions of PostgreSQL: " + which, .next = Steps{step}}};
 }
 
@@ -86,22 +87,26 @@ std::vector<Check> configuration_rows() {
       {"system_identifiers_differ",
        Verdict::kRisk,
        "each server's system identifier",
-       "Members have the data of different clusters.",
-       {"stop the member with the wrong data, and mend its scope or data_dir"},
+       "Members have data directories from different clusters.",
+       {"stop the member with the wrong data, and correct its scope or data_dir"},
        among_members(systems_differ)},
-      {"configuration_refused", Verdict::kRisk, "the dynamic configuration", "No member accepts it.", kEditConfig,
+      {"configuration_refused", Verdict::kRisk, "the dynamic configuration",
+       "The dynamic configuration is invalid, and no member applies it.", kEditConfig,
        with_store(configuration_refused)},
       {"configuration_doubtful", Verdict::kWarn, "the dynamic configuration",
-       "A value cannot be read, and its default is used.", kEditConfig, with_store(configuration_doubtful)},
+       "A value in the dynamic configuration is invalid, so its default is used.", kEditConfig,
+       with_store(configuration_doubtful)},
       {"command_ignored", Verdict::kWarn, "commands in the dynamic configuration",
-       "A command is ignored because of matriarch.lock_commands.", kEditConfig, with_store(commands_ignored)},
-      {"mixed_versions", Verdict::kWarn, "each server's version", "Members run different versions of PostgreSQL.",
+       "A command in the dynamic configuration is ignored because of matriarch.lock_commands.", kEditConfig,
+       with_store(commands_ignored)},
+      {"mixed_versions", Verdict::kWarn, "each server's PostgreSQL version",
+       "Members run different versions of PostgreSQL.",
        Step::incomplete("{matriarch} upgrade-minor {cluster} --to VERSION", kOnceInstalled),
        among_members(versions_differ)},
       {"mixed_agents",
        Verdict::kWarn,
        "each agent's version",
-       "Members run different versions of Matriarch, or Patroni.",
+       "Members run different versions of Matriarch, or some run Patroni.",
        {"install the same version on every member", "/usr/share/doc/matriarch/upgrading.md"},
        among_members(agents_differ),
        Depth::kDoctor},

@@ -23,7 +23,8 @@ std::string who_has_what(const ValueByMember& values) {
   return members.size() > 1 ? text : "";
 }
 
-// The members that may lead and tell this part of their inventory. One that never leads may differ on purpose.
+// The members that can be promoted and report this part of their inventory. A member that is never promoted may differ
+// on purpose.
 template <typename Part>
 std::vector<const MemberFacts*> possible_leaders(const Look& look, Part Inventory::* part) {
   std::vector<const MemberFacts*> members;
@@ -47,7 +48,7 @@ std::optional<Finding> difference_in(const std::string& name, const std::vector<
     if (!setting.altered) continue;
     altered_on.push_back(member->name);
     resets.push_back(Step::sql(fmt::format("ALTER SYSTEM RESET {}; SELECT pg_reload_conf()", name),
-                               "to keep the value, first set it for all with edit-config")
+                               "to keep the value, first set it for all members with edit-config")
                          .on(member->name));
   }
   const std::string which = who_has_what(values);
@@ -70,8 +71,7 @@ Findings settings_differ(const Look& look) {
   return findings;
 }
 
-// Compares each extension, library or collation among the members that name it. A delayed standby may not do so yet.
-// Those that never lead count too: commands and failsafe rounds log in at all members.
+// Members that are never promoted count too: commands and failsafe rounds authenticate at all members.
 Findings api_logins_differ(const Look& look) {
   ValueByMember logins;
   for (const MemberFacts& member : look.facts.members) {
@@ -80,14 +80,14 @@ Findings api_logins_differ(const Look& look) {
       logins[member.name] = told->at("restapi.authentication").value;
   }
   const std::string which = who_has_what(logins);
-  return finding_if(!which.empty(), "members have different logins for the API: " + which);
+  return finding_if(!which.empty(), "members have different REST API credentials: " + which);
 }
 
 Findings things_differ(const Look& look, std::optional<Inventory::Versions> Inventory::* part, std::string_view what) {
   std::map<std::pair<std::string, std::string>, ValueByMember> things;
   for (const MemberFacts& member : look.facts.members) {
     const Inventory& told = member.live.inventory;
-    // Libraries have no version. Their sizes tell, where the servers themselves are of one build.
+    // Libraries have no version, so their sizes are compared, among servers of the same build.
     const std::string group = part == &Inventory::libraries ? told.build.value_or("") : "";
     for (const auto& [name, version] : (told.*part).value_or(Inventory::Versions()))
       things[{name, group}][member.name] = version;
@@ -101,12 +101,12 @@ Findings things_differ(const Look& look, std::optional<Inventory::Versions> Inve
 }
 
 Findings libraries_differ(const Look& look) {
-  Findings findings = things_differ(look, &Inventory::extensions, "the available version of the extension");
-  return findings.empty() ? things_differ(look, &Inventory::libraries, "the library") : findings;
+  Findings findings = things_differ(look, &Inventory::extensions, "the available version of extension");
+  return findings.empty() ? things_differ(look, &Inventory::libraries, "library") : findings;
 }
 
 Findings collations_differ(const Look& look) {
-  return things_differ(look, &Inventory::collations, "the version of the collation");
+  return things_differ(look, &Inventory::collations, "the version of collation");
 }
 
 // Only a missing address counts, and not a different one: members in different networks have different addresses.
@@ -117,14 +117,15 @@ Findings virtual_ip_not_everywhere(const Look& look) {
     if (!member->live.inventory.virtual_ip->empty()) continue;
     findings.push_back(
         {.member = member->name,
-         .text = "has no virtual IP to set as the leader, and other members have one",
+         .text = "has no virtual IP configured, although other members have one",
          .next = Steps{
              Step::incomplete("{matriarch} route vip ADDRESS", "/usr/share/doc/matriarch/connecting.md").on_member()}});
   }
   return findings.size() < members.size() ? findings : Findings{};
 }
 
-// The findings of the probe of this name, which also tells who could not look, and then those of `compare`.
+// The findings of the probe of this name, which also reports the members that could not run it, followed by those of
+// `compare`.
 Find by_probe_and(std::string name, Findings (*compare)(const Look&)) {
   return [probe = by_probe(std::move(name)), compare](const Look& look) {
     Findings findings = probe(look);
@@ -138,33 +139,33 @@ Find by_probe_and(std::string name, Findings (*compare)(const Look&)) {
 std::vector<Check> difference_rows() {
   return {
       {"virtual_ip", Verdict::kRisk, "each host's addresses, with matriarch.vip",
-       "The virtual IP is not with the leader alone, or would not follow it.",
+       "The virtual IP is missing on the primary, is set on another member, or would not move in a failover.",
        Step{"restart the service",
-            "a reload does not set the address; `matriarch reload` says what a restart would lack"}
+            "a reload does not set the address, but `matriarch reload` reports what a restart would lack"}
            .on_member(),
        by_probe_and("virtual_ip", virtual_ip_not_everywhere)},
       {"collation_version",
        Verdict::kRisk,
        "the collations that the databases use",
-       "A host sorts text by another version than the indexes were built with.",
-       {"give all members the same C library and ICU", "REINDEX if that changes the primary's"},
+       "A host's collation version differs from the one that the indexes were built with.",
+       {"install the same C library and ICU versions on all members", "run REINDEX if the primary's version changes"},
        by_probe_and("collation_version", collations_differ)},
       {"api_logins_differ",
        Verdict::kWarn,
        "a fingerprint of each member's restapi.authentication",
-       "Members refuse each other's requests, and those of commands.",
-       {"give all nodes' files the same restapi.authentication", "then {reload each}"},
+       "Members have different REST API credentials, so they reject requests from each other and from commands.",
+       {"set the same restapi.authentication in every node's configuration file", "then {reload each}"},
        among_members(api_logins_differ)},
-      {"settings_differ", Verdict::kWarn, "the configuration files of members that may lead",
+      {"settings_differ", Verdict::kWarn, "the configuration files of members that can be promoted",
        "A failover would change a setting.",
        Step::incomplete("{matriarch} edit-config {cluster}",
-                        "set it there for all, take it out of the nodes' own files, and reload"),
+                        "set it there for all members, remove it from the nodes' configuration files, and reload"),
        by_probe_and("settings_differ", settings_differ)},
       {"libraries_differ",
        Verdict::kWarn,
        "the extensions and libraries in use",
-       "Members have different versions of one.",
-       {"install the same version of its package on every member"},
+       "Members have different versions of an extension or library.",
+       {"install the same version of that package on every member"},
        by_probe_and("libraries_differ", libraries_differ)},
   };
 }

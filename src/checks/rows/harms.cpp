@@ -1,4 +1,4 @@
-// Harm that has happened, from the store's record of it. Somebody must still act.
+// Persistent alerts, from the store's record of them. Each still needs the operator's action.
 #include "model/harms.hpp"
 
 #include <fmt/format.h>
@@ -33,11 +33,11 @@ Findings slots_lost(const Look& look) {
     if (leader != nullptr && leader->live.logical_slots &&
         std::ranges::count(*leader->live.logical_slots, harm.subject, &model::PhysicalOrLogicalSlot::name) > 0)
       continue;
-    findings.push_back(
-        {.text = fmt::format("the slot {} was lost at {} ({}): its consumer cannot go on, and no member makes it anew",
-                             harm.subject, harm.at, harm.reason),
-         .next = Steps{{"stop the consumer of " + harm.subject, "it has to be synchronised anew"},
-                       step_to_clear(harm, "a permanent slot is then made anew")}});
+    findings.push_back({.text = fmt::format("slot {} was lost at {} ({}): its consumer cannot continue, and the slot "
+                                            "is not recreated until you clear this alert",
+                                            harm.subject, harm.at, harm.reason),
+                        .next = Steps{{"stop the consumer of " + harm.subject, "it must be resynchronized"},
+                                      step_to_clear(harm, "a permanent slot is then recreated")}});
   }
   return findings;
 }
@@ -46,30 +46,30 @@ Findings slots_dropped(const Look& look) {
   Findings findings;
   for (const model::Harm& harm : harms_of_kind(look, model::kSlotDropped)) {
     findings.push_back(
-        {.text = fmt::format("the slot {} was dropped at {} ({}): its consumer cannot go on", harm.subject, harm.at,
+        {.text = fmt::format("slot {} was dropped at {} ({}): its consumer cannot continue", harm.subject, harm.at,
                              harm.reason),
-         .next = Steps{
-             {fmt::format("stop the consumer of {}, then synchronise it anew with a permanent slot", harm.subject),
-              kHowToSynchronise},
-             step_to_clear(harm, "after that, or if the consumer is gone")}});
+         .next =
+             Steps{{fmt::format("stop the consumer of {}, then resynchronize it with a permanent slot", harm.subject),
+                    kHowToSynchronise},
+                   step_to_clear(harm, "after resynchronizing, or if the consumer no longer exists")}});
   }
   return findings;
 }
 
-const Step kSynchroniseAnew{"stop that consumer, then synchronise it anew", kHowToSynchronise};
+const Step kSynchroniseAnew{"stop that consumer, then resynchronize it", kHowToSynchronise};
 
 // The store may not have the record yet, so the members' answers are read too.
 Findings consumers_ahead(const Look& look) {
   const auto text = [](const std::string& slot, const std::string& position) {
     return fmt::format(
-        "the consumer of slot {} came back from {}, where the primary cannot go on: it misses confirmed changes, and "
-        "may have some that never counted",
+        "the consumer of slot {} reconnected at {}, a position from which the primary cannot continue: it has missed "
+        "acknowledged changes, and may hold changes that the cluster lost",
         slot, position);
   };
   Findings findings;
   for (const model::Harm& harm : harms_of_kind(look, model::kConsumerAhead)) {
     findings.push_back({.text = text(harm.subject, harm.came_from),
-                        .next = Steps{kSynchroniseAnew, step_to_clear(harm, "if the finding outlasts that")}});
+                        .next = Steps{kSynchroniseAnew, step_to_clear(harm, "if the alert remains afterwards")}});
   }
   for (const Consumer& consumer : consumers_of(look.facts)) {
     const model::PhysicalOrLogicalSlot& slot = consumer.slot;
@@ -86,9 +86,9 @@ Findings hba_overwritten(const Look& look) {
     findings.push_back(
         {.member = harm.subject,
          .text =
-             fmt::format("had rules in pg_hba.conf that were added by hand, and overwritten at {}; the old file is {}",
+             fmt::format("had manually added rules in pg_hba.conf, which were overwritten at {}; the old file is {}",
                          harm.at, harm.copy),
-         .next = Steps{Step::incomplete("{matriarch} hba add RULE", "for each that is still needed"),
+         .next = Steps{Step::incomplete("{matriarch} hba add RULE", "for each rule that is still needed"),
                        step_to_clear(harm, "")}});
   }
   return findings;
@@ -98,22 +98,23 @@ Findings hba_overwritten(const Look& look) {
 
 std::vector<Check> harm_rows() {
   return {
-      {model::kConsumerAhead, Verdict::kRisk, "where logical consumers go on",
-       "A consumer came back from a position that the primary never had, or from before its slot.", kSynchroniseAnew,
-       with_store(consumers_ahead)},
+      {model::kConsumerAhead, Verdict::kRisk, "the positions at which logical consumers resume",
+       "A logical consumer reconnected at a position that the primary never had, or that precedes its slot.",
+       kSynchroniseAnew, with_store(consumers_ahead)},
       {model::kSlotLost,
        Verdict::kWarn,
-       "each server's slots, and the store's record of harm",
-       "A slot was invalidated, or the new primary had no copy of it.",
-       {"stop its consumer, drop the slot, and synchronise the consumer anew"},
+       "each server's slots, and the persistent alerts",
+       "A replication slot was invalidated, or the new primary had no copy of it.",
+       {"stop the slot's consumer, drop the slot, and resynchronize the consumer"},
        slots_lost},
-      {model::kSlotDropped, Verdict::kWarn, "the store's record of harm",
-       "A logical slot that was not permanent is gone.",
-       Step::incomplete("{matriarch} clear slot_dropped:SLOT", "after its consumer is set up anew"),
+      {model::kSlotDropped, Verdict::kWarn, "the persistent alerts",
+       "A logical slot that was not permanent has been dropped.",
+       Step::incomplete("{matriarch} clear slot_dropped:SLOT", "after resynchronizing its consumer"),
        with_store(slots_dropped)},
-      {model::kHbaOverwritten, Verdict::kWarn, "the store's record of harm",
-       "Rules that were added to pg_hba.conf by hand are gone.",
-       Step::command("{matriarch} clear hba_overwritten:{member}", "after `hba add` of those that are needed"),
+      {model::kHbaOverwritten, Verdict::kWarn, "the persistent alerts",
+       "Rules that were added manually to pg_hba.conf have been overwritten.",
+       Step::command("{matriarch} clear hba_overwritten:{member}",
+                     "after adding the rules that you need with `hba add`"),
        with_store(hba_overwritten)},
   };
 }

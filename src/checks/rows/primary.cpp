@@ -1,4 +1,4 @@
-// Is there exactly one member that takes writes?
+// Checks that exactly one member accepts writes.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -20,7 +20,7 @@ Findings two_primaries(const Look& look) {
   Findings findings;
   for (const auto& [system, names] : by_system) {
     if (names.size() < 2) continue;
-    findings.push_back({names.back(), fmt::format("runs as a primary, and so does {}",
+    findings.push_back({names.back(), fmt::format("is running as a primary at the same time as {}",
                                                   fmt::join(names.begin(), names.end() - 1, " and "))});
     // A lost member that holds a lease has a store of its own, so each primary holds a leader key.
     const auto leads_elsewhere = [](const MemberFacts& stray) { return stray.live.holds_lease; };
@@ -28,8 +28,9 @@ Findings two_primaries(const Look& look) {
   }
   for (const std::string& name : look.facts.held_primaries) {
     findings.push_back(
-        {.text = name + " is held, but runs as a primary: what it commits will not be in the cluster",
-         .next = Steps{Step{"stop that server with pg_ctl", "the operation keeps its data aside"}.on(name)}});
+        {.text =
+             name + " is held by an operation but is running as a primary: its commits will not be part of the cluster",
+         .next = Steps{Step{"stop that server with pg_ctl", "the operation sets its data aside"}.on(name)}});
   }
   return findings;
 }
@@ -41,16 +42,18 @@ Steps steps_without_primary(const Look& look) {
   if (const std::string promoted = primary_without_key(facts);
       !facts.cluster.leader && !promoted.empty() && sign_of_another_primary(facts, promoted).empty()) {
     return {Step::command("{matriarch} failover {cluster} --candidate " + model::shell_word(promoted),
-                          "if it was promoted on purpose: its writes are kept; may lose confirmed commits that only "
-                          "other members have"),
-            Step{"stop PostgreSQL with pg_ctl, then resume",
-                 "if not: first copy what was written there, which may be deleted"}
+                          "if it was promoted on purpose: this keeps its writes, but may lose acknowledged commits "
+                          "that only other members have"),
+            Step{"stop PostgreSQL with pg_ctl, then resume the cluster",
+                 "if the promotion was a mistake: first copy out what was written there, because it may be deleted"}
                 .on(promoted)};
   }
   if (const std::string rival = sign_of_another_primary(facts, {}); !facts.cluster.leader && !rival.empty()) {
-    return {{"do not fail over: " + rival, "start or connect its agent, or else stop that PostgreSQL"}, kWhyNoLeader};
+    return {{"do not fail over: " + rival, "start or reconnect that member's agent, or else stop its PostgreSQL"},
+            kWhyNoLeader};
   }
-  // Nobody stops the server of a node whose agent is gone: after a failover there would be two primaries.
+  // In a paused cluster nothing stops the server of a node whose agent is gone, so a failover would create two
+  // primaries.
   if (look.dynamic.pause) {
     const auto has_no_primary = [](const MemberFacts& one) {
       return one.live.there && (one.live.state == "stopped" || (one.live.has_positions && one.live.in_recovery));
@@ -58,15 +61,16 @@ Steps steps_without_primary(const Look& look) {
     const auto is_seen = [&](const auto& entry) { return entry.second.is_removed() || facts.find(entry.first.text); };
     if (std::ranges::all_of(facts.members, has_no_primary) &&
         std::ranges::all_of(facts.cluster.roster.entries, is_seen))
-      return {Step::command("{matriarch} resume {cluster}", "in a pause no server is started"), kWhyNoLeader};
+      return {Step::command("{matriarch} resume {cluster}", "no server is started while the cluster is paused"),
+              kWhyNoLeader};
     const std::string who = facts.cluster.leader ? facts.cluster.leader->name.text : "the old primary";
-    Steps steps{
-        kWhyNoLeader,
-        {fmt::format("start the agent of {} again: in maintenance mode its PostgreSQL may still run and take writes",
-                     who)}};
+    Steps steps{kWhyNoLeader,
+                {fmt::format("start the agent on {} again: the cluster is paused, so that PostgreSQL may still be "
+                             "running and accepting writes",
+                             who)}};
     if (look.dynamic.takeover && facts.cluster.sync.offer != 0)
       steps.insert(steps.begin(), Step::command("{matriarch} resume {cluster}",
-                                                "the standbys then fence and replace a silent primary"));
+                                                "the standbys then fence and replace an unreachable primary"));
     return steps;
   }
   if (auto steps = steps_if_all_data_is_lost(look)) return std::move(*steps);
@@ -74,20 +78,22 @@ Steps steps_without_primary(const Look& look) {
       std::ranges::find_if(look.candidates, [](const Candidate& one) { return one.loss_bytes.has_value(); });
   if (best == look.candidates.end()) return {kWhyNoLeader};
   if (best->leads_after_wait)
-    return {{fmt::format("wait: {} takes over by itself 15 s after the lease's end, or its own start", best->name)},
+    return {{fmt::format("wait: {} is promoted automatically 15 s after the lease expired or its own server started",
+                         best->name)},
             kWhyNoLeader};
   const bool is_all_known = facts.leader() != nullptr && facts.leader()->live.has_positions;
-  // Whoever still renews its lease lives, and nobody may lead before that lease ends.
+  // A leader that still renews its lease is alive, and no other member may be promoted before that lease expires.
   if (facts.leader() != nullptr && !facts.leader()->live.there)
-    return {{"wait for a ttl, and ask again",
-             "if {member} is gone, its key ends; if it keeps the key, it lives: mend the way to its API"},
+    return {{"wait for the lease (ttl) to expire, then check again",
+             "if {member} is down, its leader key expires; if it keeps the key, it is running, and you need to fix the "
+             "connection to its REST API"},
             kWhyNoLeader};
   const std::string known_loss = "may lose " + bytes_text(best->loss_bytes.value_or(0));
   const std::string loss =
-      best->eligible() ? fmt::format("if none comes by itself within a ttl; {}{}", known_loss,
-                                     is_all_known ? "" : ", and what the primary wrote after its last report")
+      best->eligible() ? fmt::format("if no standby is promoted automatically within ttl; {}{}", known_loss,
+                                     is_all_known ? "" : ", plus what the primary wrote after its last report")
       : is_all_known   ? known_loss
-                       : "may lose confirmed commits that only other members have; how many is not known";
+                       : "may lose an unknown number of acknowledged commits that only other members have";
   Steps steps{kWhyNoLeader};
   if (std::string caution = caution_before_failover(facts); !caution.empty()) steps.push_back({std::move(caution)});
   steps.push_back(Step::command("{matriarch} failover {cluster} --candidate " + model::shell_word(best->name), loss));
@@ -101,7 +107,7 @@ Findings outage(const Look& look, std::string text) {
 Findings no_leader_key(const Look& look) {
   const model::Cluster& cluster = look.facts.cluster;
   if (cluster.leader) return {};
-  Findings findings = outage(look, "nobody holds the leader key");
+  Findings findings = outage(look, "no member holds the leader key");
   findings.front().about = {cluster.sync.leader.text};
   if (cluster.history && !cluster.history->lines.empty())
     findings.front().about.push_back(cluster.history->lines.back().new_leader);
@@ -110,11 +116,11 @@ Findings no_leader_key(const Look& look) {
 
 Findings leader_without_member(const Look& look) {
   if (!look.facts.cluster.leader || look.facts.leader() != nullptr) return {};
-  return outage(look, "holds the leader key but has no member key");
+  return outage(look, "holds the leader key but is not registered as a member");
 }
 
-// For a store that does not answer, whose own row has the next step. An outage is reported only if several members are
-// known, and none that answers could be the primary.
+// For an unreachable store, whose own check has the next step. An outage is reported only if several members are known,
+// and none of the reachable ones could be the primary.
 Findings no_primary_answers(const Facts& facts) {
   const auto may_lead = [](const MemberFacts& member) {
     return member.live.runs_as_primary() || member.live.role == "standby_leader" ||
@@ -122,18 +128,18 @@ Findings no_primary_answers(const Facts& facts) {
   };
   if (facts.members.size() < 2 || !facts.somebody_answers() || !facts.life_elsewhere().empty() ||
       std::ranges::any_of(facts.members, may_lead))
-    return {excused("", "the store does not answer")};
-  return {{.text = "no member that answers is a primary", .next = Steps{}}};
+    return {excused("", "the store is unreachable")};
+  return {{.text = "no reachable member is a primary", .next = Steps{}}};
 }
 
 Findings leader_unreachable(const Look& look) {
   if (!look.facts.store_answered()) return no_primary_answers(look.facts);
   const MemberFacts* leader = look.facts.leader();
   if (leader == nullptr || leader->live.there) return {};
-  return outage(look, "holds the leader key and does not answer: " + leader->live.error);
+  return outage(look, "holds the leader key but is unreachable: " + leader->live.error);
 }
 
-// A leader without a free connection is not down: it turns its agent away, but serves the sessions that it has.
+// A leader without a free connection is not down: it rejects its agent, but serves its existing sessions.
 Findings leader_not_running(const Look& look) {
   const MemberFacts* leader = look.facts.leader();
   if (leader == nullptr || !leader->live.there || leader->live.state == "running" ||
@@ -152,22 +158,23 @@ Findings leader_in_recovery(const Look& look) {
       leader->live.in_recovery == is_standby_cluster ||
       (!is_standby_cluster && !model::site_leads(look.facts.configuration())))
     return {};
-  Findings findings = outage(look, is_standby_cluster ? "leads a standby cluster but is not in recovery"
-                                                      : "holds the leader key but is in recovery");
+  Findings findings = outage(look, is_standby_cluster ? "is the standby leader but is not in recovery"
+                                                      : "holds the leader key but is still in recovery");
   if (const auto left = replay_time_of(leader->live); !is_standby_cluster && left >= std::chrono::seconds(1))
     findings.front().text += fmt::format(": it needs about {} more to replay its WAL", rough_time_text(left));
-  // A failover now would only break its promotion off.
+  // A failover now would only interrupt the leader's promotion.
   if (!look.dynamic.pause && !is_standby_cluster) findings.front().next.reset();
   return findings;
 }
 
-// It takes several standbys: a single one that does not get through may be at fault itself.
+// Several standbys must be affected: a single one that cannot connect may be at fault itself.
 Findings primary_port_closed(const Look& look) {
   const auto names = standbys_shut_out(look.facts);
   if (names.empty()) return {};
-  return {{look.facts.leader()->name,
-           fmt::format("runs, but no standby ({}) can connect to its PostgreSQL: clients may not either",
-                       fmt::join(names, ", "))}};
+  return {
+      {look.facts.leader()->name,
+       fmt::format("is running, but no standby ({}) can connect to its PostgreSQL, so clients may be unable to as well",
+                   fmt::join(names, ", "))}};
 }
 
 }  // namespace
@@ -177,22 +184,23 @@ std::vector<Check> primary_rows() {
       {"two_primaries",
        Verdict::kSplit,
        "each server's role",
-       "Two members run as primaries.",
-       {"keep clients away from all but the one that holds the leader key, then stop the others"},
+       "Two members are running as primaries (split brain).",
+       {"keep clients away from every primary that does not hold the leader key, then stop those servers"},
        among_members(two_primaries)},
-      {"no_leader_key", Verdict::kDown, "the leader key", "Nobody leads.", kWhyNoLeader, with_store(no_leader_key)},
-      {"leader_without_member", Verdict::kDown, "the leader key", "The leader is no member.", kWhyNoLeader,
-       with_store(leader_without_member)},
-      {"leader_unreachable", Verdict::kDown, "the leader's API", "The leader does not answer.", kWhyNoLeader,
+      {"no_leader_key", Verdict::kDown, "the leader key", "There is no primary: no member holds the leader key.",
+       kWhyNoLeader, with_store(no_leader_key)},
+      {"leader_without_member", Verdict::kDown, "the leader key",
+       "The holder of the leader key is not registered as a member.", kWhyNoLeader, with_store(leader_without_member)},
+      {"leader_unreachable", Verdict::kDown, "the leader's REST API", "The leader is unreachable.", kWhyNoLeader,
        leader_unreachable},
-      {"leader_not_running", Verdict::kDown, "the leader's server", "The leader's PostgreSQL does not serve.",
-       kWhyNoLeader, with_store(leader_not_running)},
-      {"leader_in_recovery", Verdict::kDown, "the leader's server", "The leader is not promoted yet.",
-       Step::command("{matriarch} why {member}", "it is being promoted; this tells what it waits for"),
+      {"leader_not_running", Verdict::kDown, "the leader's server",
+       "The leader's PostgreSQL is not running, or rejects its agent.", kWhyNoLeader, with_store(leader_not_running)},
+      {"leader_in_recovery", Verdict::kDown, "the leader's server", "The leader has not been promoted yet.",
+       Step::command("{matriarch} why {member}", "shows what the promotion is waiting for"),
        with_store(leader_in_recovery)},
       {"primary_port_closed", Verdict::kRisk, "the standbys' connections to the primary",
-       "None gets through to the primary's port.",
-       Step{"open PostgreSQL's port in the firewall, and look at postgresql.listen and connect_address"}.on_member(),
+       "No standby can connect to the primary's PostgreSQL port.",
+       Step{"open PostgreSQL's port in the firewall, and check postgresql.listen and connect_address"}.on_member(),
        with_store(primary_port_closed)},
   };
 }

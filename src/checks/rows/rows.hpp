@@ -1,4 +1,4 @@
-// The table of checks, and what its parts share. Each part is a file of this folder.
+// The list of all checks, and what its parts share. Each part is a file in this folder.
 #pragma once
 
 #include <vector>
@@ -7,7 +7,7 @@
 
 namespace matriarch::checks {
 
-// The table. Among equally severe rows, a cause stands before its effects.
+// Among equally severe checks, a cause comes before its effects.
 const std::vector<Check>& all_checks();
 
 std::vector<Check> primary_rows();
@@ -29,13 +29,13 @@ std::vector<Check> host_rows();
 
 // ---- next steps that several rows share -----------------------------------------------------------------------------
 
-// For a server that a setting keeps from its work.
+// For a server that cannot work because of a setting.
 Step mend_the_setting();
 // For a server that rejects its agent.
 Step step_to_admit_agent(const Look& look, const MemberFacts& member);
 // For a cluster that has split into two halves, each with a store of its own.
 Step choose_one_half();
-// For a standby that cannot follow without `reinit`. Nothing if it needs no new copy.
+// For a standby that cannot replicate without `reinit`. Nothing if it needs no base backup.
 std::optional<Steps> steps_for_a_new_copy(const MemberFacts& member);
 
 // For a cluster that only a restore can bring back. Nothing if it has no backups, or a member may still have usable

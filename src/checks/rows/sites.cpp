@@ -1,4 +1,4 @@
-// Would the cluster outlast the loss of a site?
+// Checks that the cluster would survive the loss of a site.
 #include <fmt/format.h>
 
 #include "checks/outlook.hpp"
@@ -40,7 +40,8 @@ Findings synchronous_in_other_site(const Look& look) {
     if (primary == nullptr || !look.facts.cluster.sync.is_voter(member.stored.name)) continue;
     if (succession::site_fit(look.dynamic.synchronous_cross_site, primary->stored.site(), member.stored.site()) !=
         succession::SiteFit::kWanted)
-      findings.push_back({member.name, "is synchronous, but not in a site that synchronous_cross_site asks for"});
+      findings.push_back(
+          {member.name, "is a synchronous standby, but is not in a site that synchronous_cross_site specifies"});
   }
   return findings;
 }
@@ -60,22 +61,23 @@ std::vector<Check> site_rows() {
       {"site_missing",
        Verdict::kWarn,
        "each member's site",
-       "Sites are used, but a member or witness names none.",
-       {"set `site` in the node's file, and restart its service"},
+       "Sites are in use, but a member or witness has no site set.",
+       {"set `site` in the node's configuration file, and restart its service"},
        with_store(site_is_missing)},
       {"site_misspelt",
        Verdict::kWarn,
        "each member's site",
        "The names of two sites differ only in case.",
-       {"spell `site` the same in the nodes' files, and restart their services"},
+       {"spell `site` identically in the nodes' configuration files, and restart their services"},
        with_store(sites_look_alike)},
       {"sync_in_other_site",
        Verdict::kWarn,
        "the sites of the synchronous standbys",
-       "A synchronous standby is not where synchronous_cross_site wants it.",
-       {"let a standby of the wanted site stream"},
+       "A synchronous standby is not in a site that synchronous_cross_site specifies.",
+       {"run a streaming standby in a site that synchronous_cross_site specifies"},
        with_store(synchronous_in_other_site)},
-      {"site_loss", Verdict::kWarn, "the loss of each site", "It would stop the cluster, or lose confirmed commits.",
+      {"site_loss", Verdict::kWarn, "the effect of losing each site",
+       "Losing one site would stop the cluster, or lose acknowledged commits.",
        Step::incomplete("{matriarch} what-if site=NAME=down"), with_store(site_loss_hurts), Depth::kDoctor},
   };
 }

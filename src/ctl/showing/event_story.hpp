@@ -1,4 +1,4 @@
-// One story of all members' events: each once, though several tell it, and in words.
+// The merged events of all members, as sentences. An event that several members report appears once.
 #pragma once
 
 #include <cstdint>
@@ -14,11 +14,11 @@ namespace matriarch::ctl {
 
 class EventStory {
  public:
-  // `names_sessions`: the members are asked for the users and applications of sessions, which needs an admin's login.
+  // `names_sessions`: the members are asked for the users and applications of sessions, which needs admin credentials.
   explicit EventStory(bool names_sessions = false) : names_sessions_(names_sessions) {}
-  // Those that are new since the last call. `last`: of each member at most so many; 0: all.
+  // The events that are new since the last call. `last` limits the number from each member; 0 means all.
   std::vector<MemberEvent> read_on(Context& context, const client::HistorySources& sources, std::size_t last = 0);
-  // Who has never answered.
+  // The members that have never answered.
   std::vector<std::string> silent_members(const model::Cluster& cluster) const;
 
  private:

@@ -23,81 +23,83 @@ struct EventRow {
 };
 
 constexpr EventRow kEventRows[] = {
-    {"promoted", "info", "became primary[ in place of {replaces}][: {cause}][. It took over {after} later]"},
-    {"commits_lost", "error", "was promoted at {lsn}, without at least {bytes} bytes of WAL[ that {from} had written]"},
-    {"finding_ended", "info", "saw the cause of {finding} gone", ShownIn::kEventsOnly},
+    {"promoted", "info", "became primary[ in place of {replaces}][: {cause}][. The failover took {after}]"},
+    {"commits_lost", "error", "was promoted at {lsn}, losing at least {bytes} bytes of WAL[ that {from} had written]"},
+    {"finding_ended", "info", "cleared the alert {finding}, because its cause is gone", ShownIn::kEventsOnly},
     {"takeover_called_off", "warning",
-     "called a take-over off, as {primary} is alive; the next needs {patience_ms} ms of silence"},
+     "cancelled a fast failover because {primary} is alive (false alarm); the timeout is now {patience_ms} ms"},
     {"fence_command_failed", "error", "could not fence {primary}: {reason}"},
-    {"leading", "info", "leads the cluster[ in place of {replaces}][: {cause}]"},
-    {"stepping_down", "warning", "gives up the lead: {cause}", ShownIn::kEventsOnly},
+    {"leading", "info", "became the leader[ in place of {replaces}][: {cause}]"},
+    {"stepping_down", "warning", "is stepping down: {cause}", ShownIn::kEventsOnly},
     {"demoted", "info", "is no longer primary"},
-    {"promotion_failed", "error", "gave the lease back after {attempts} failed promotions"},
-    {"gave_way", "error", "makes way for a standby: {reason}"},
+    {"promotion_failed", "error", "released the lease after {attempts} failed promotions"},
+    {"gave_way", "error", "is handing over to a standby: {reason}"},
     {"request_refused", "warning", "refused a {action}: {reasons}"},
     {"standby_slow", "warning",
      "prefers another synchronous standby, because {standby} needs at least {seconds} s to replay its WAL"},
     {"schedule_missed", "warning", "missed the {action} that was scheduled for {at}"},
     {"unprotected", "warning", "has no synchronous standby"},
     {"protected", "info", "has a synchronous standby"},
-    {"paused", "warning", "saw automatic failover paused[ by {by}][ until {until}][: {reason}]"},
-    {"resumed", "info", "saw the pause end: automatic failover is on again"},
-    {"maintenance_began", "info", "saw {name} put into maintenance[ by {by}][ until {until}][: {reason}]"},
-    {"maintenance_ended", "info", "saw the maintenance of {name} end"},
+    {"paused", "warning", "saw that automatic failover was paused[ by {by}][ until {until}][: {reason}]"},
+    {"resumed", "info", "saw that the cluster was resumed: automatic failover is on again"},
+    {"maintenance_began", "info", "saw that {name} was put into maintenance[ by {by}][ until {until}][: {reason}]"},
+    {"maintenance_ended", "info", "saw that {name} left maintenance"},
 
-    {"member_lost", "warning", "has lost {name}[, last seen at {last_seen}]"},
-    {"member_back", "info", "sees {name} again"},
+    {"member_lost", "warning", "saw that {name} disappeared from the store[, last seen at {last_seen}]"},
+    {"member_back", "info", "saw that {name} is back"},
     {"agent_started", "info", "started its agent, version {version}", ShownIn::kEventsOnly},
-    {"agent_stopping", "info", "ends its agent: {reason}", ShownIn::kEventsOnly},
-    {"process_ended", "error", "started its {process} again, which had ended: {reason}"},
+    {"agent_stopping", "info", "is stopping its agent: {reason}", ShownIn::kEventsOnly},
+    {"process_ended", "error", "restarted its {process}, which had exited: {reason}"},
     {"restarted", "info", "restarted PostgreSQL"},
-    {"postgres_died", "error", "found that PostgreSQL had ended unexpectedly"},
-    {"process_crashed", "error", "found that a process of PostgreSQL had crashed, which ends all sessions"},
+    {"postgres_died", "error", "found that PostgreSQL had exited unexpectedly"},
+    {"process_crashed", "error", "found that a PostgreSQL process had crashed, which terminates all sessions"},
     {"postgres_said", "error", "found in PostgreSQL's log: {reason}"},
     {"start_failed", "error", "could not start PostgreSQL: {reason}"},
-    {"small_buffers", "warning", "runs PostgreSQL with shared_buffers=128MB. With the derived value, {reason}"},
-    {"unresponsive", "error", "stops PostgreSQL: {reason}"},
-    {"disk_stalled", "error", "stops PostgreSQL because of its disk: {reason}"},
-    {"trouble", "error", "is unfit: {reason}"},
-    {"trouble_over", "info", "no longer has this trouble: {reason}"},
-    {"disk_trouble", "error", "has trouble with its disk: {reason}"},
+    {"small_buffers", "warning",
+     "started PostgreSQL with shared_buffers=128MB, because the derived value failed: {reason}"},
+    {"unresponsive", "error", "is stopping PostgreSQL: {reason}"},
+    {"disk_stalled", "error", "is stopping PostgreSQL because of a disk fault: {reason}"},
+    {"trouble", "error", "is unfit to serve: {reason}"},
+    {"trouble_over", "info", "has recovered from this fault: {reason}"},
+    {"disk_trouble", "error", "has a disk fault: {reason}"},
     {"disk_sound", "info", "has a working disk again"},
-    {"sessions_ended", "warning", "ended sessions ({sessions}): {reason}"},
+    {"sessions_ended", "warning", "terminated sessions ({sessions}): {reason}"},
 
-    {"copied", "info", "has a new copy of the data[ from {from}]"},
-    {"copy_failed", "error", "could not copy the data[ from {from}]: {reason}"},
+    {"copied", "info", "finished a base backup[ from {from}]"},
+    {"copy_failed", "error", "could not take a base backup[ from {from}]: {reason}"},
     {"rewound", "info", "was rewound from {from}"},
-    {"wal_kept", "info", "kept the WAL that the rewind discarded, from {from} on, in {directory}: {files} files"},
+    {"wal_kept", "info", "saved the WAL that the rewind discarded, starting at {from}, in {directory} ({files} files)"},
     {"rewind_failed", "error", "could not rewind[ from {from}]: {reason}"},
-    {"receives_nothing", "warning", "receives no WAL: {reason}"},
+    {"receives_nothing", "warning", "is receiving no WAL: {reason}"},
     {"slot_copy_failed", "warning", "could not copy logical slots: {reason}"},
     {"consumer_ahead", "error",
-     "cannot go on where the consumer of slot {slot} came back[, at {came_from}]: it has to be synchronised anew"},
-    {"slot_lost", "error", "has lost the slot {slot}: {reason}"},
-    {"slot_dropped", "warning", "no longer has the slot {slot}: {reason}"},
-    {"slot_made", "warning", "made the slot {slot}: its consumer gets no change from before {lsn}"},
-    {"archive_trouble", "warning", "has trouble with the archive: {reason}"},
+     "cannot continue from the position where the consumer of slot {slot} reconnected[ ({came_from})]: the consumer "
+     "must be resynchronized"},
+    {"slot_lost", "error", "lost slot {slot}: {reason}"},
+    {"slot_dropped", "warning", "no longer has slot {slot}: {reason}"},
+    {"slot_made", "warning", "created slot {slot}: its consumer will receive no changes from before {lsn}"},
+    {"archive_trouble", "warning", "has a problem with the WAL archive: {reason}"},
     {"archive_given_up", "warning", "stopped reading the archive at {lsn}: {reason}"},
-    {"clients_held", "info", "held the clients of {pooler} for {held_ms} ms"},
-    {"pooler_trouble", "warning", "has trouble with {pooler}: {reason}"},
+    {"clients_held", "info", "paused the clients of {pooler} for {held_ms} ms"},
+    {"pooler_trouble", "warning", "has a problem with {pooler}: {reason}"},
 
-    {"setting_refused", "error", "has a setting that PostgreSQL refuses: {reason}"},
-    {"override_removed", "warning", "undid ALTER SYSTEM for {settings}: {reason}"},
-    {"hba_overwritten", "warning", "wrote pg_hba.conf anew, without {lines} of its rules; the old one is {copy}"},
+    {"setting_refused", "error", "has a setting that PostgreSQL rejects: {reason}"},
+    {"override_removed", "warning", "reverted ALTER SYSTEM for {settings}: {reason}"},
+    {"hba_overwritten", "warning", "rewrote pg_hba.conf, dropping {lines} of its rules; the old file is {copy}"},
     {"reload_refused", "error", "refused a reload: {reason}"},
-    {"store_moved", "info", "followed the cluster to the store {to}"},
-    {"operation_taken_over", "warning", "goes on with {operation}, because {from} has fallen silent"},
-    {"operation_step", "info", "goes on with {operation}: {what}"},
-    {"operation_ended", "info", "ended {operation}: {outcome}"},
+    {"store_moved", "info", "switched to the cluster's new store, {to}"},
+    {"operation_taken_over", "warning", "resumed {operation}, because its coordinator {from} stopped responding"},
+    {"operation_step", "info", "is running {operation}: {what}"},
+    {"operation_ended", "info", "finished {operation}: {outcome}"},
     {"operation_failed", "error", "could not complete {operation}: {outcome}"},
-    {"reload_incomplete", "warning", "reloaded only in part: {reason}"},
+    {"reload_incomplete", "warning", "applied a reload only partially: {reason}"},
 
     {"config_changed", "info", "applied a new configuration: {*}", ShownIn::kBoth},
-    {"config_edited", "info", "noted that {by} changed the configuration", ShownIn::kAudit},
-    {"handover_requested", "info", "was asked by {by} for a {action}[ to {candidate}][ at {scheduled_at}]",
-     ShownIn::kAudit},
-    {"node_admitted", "info", "let {name} at {address} join", ShownIn::kBoth},
-    {"api_request", "info", "was asked by {actor} for {request} ({*})", ShownIn::kAudit},
+    {"config_edited", "info", "recorded that {by} changed the configuration", ShownIn::kAudit},
+    {"handover_requested", "info",
+     "received a {action} request from {by}[, to {candidate}][, scheduled for {scheduled_at}]", ShownIn::kAudit},
+    {"node_admitted", "info", "admitted {name} at {address} to the cluster", ShownIn::kBoth},
+    {"api_request", "info", "received {request} from {actor} ({*})", ShownIn::kAudit},
 };
 
 // For a kind of event that a later version has added.
@@ -176,7 +178,7 @@ std::string who_requested(const std::vector<MemberEvent>& events, const MemberEv
   return by;
 }
 
-// The cause that the former primary gave for stepping down. If it was fenced after the change, that is an effect and no
+// The cause that the former primary gave for stepping down. If it was fenced after the change, that is an effect, not a
 // cause.
 std::string why_it_left(const std::vector<MemberEvent>& events, const MemberEvent& change, const std::string& former) {
   std::string cause;
@@ -191,7 +193,7 @@ std::string why_it_left(const std::vector<MemberEvent>& events, const MemberEven
   return cause;
 }
 
-// From the old primary's last sign of life. Of other promotions that is not known.
+// The duration of a fast failover, from the old primary's last reply. It is not known for other promotions.
 std::optional<model::Milliseconds> time_of_takeover(const MemberEvent& event) {
   if (cell_at(event.details, "because") != "take-over" || !event.details.contains("seal_ms")) return std::nullopt;
   model::Milliseconds sum{0};
@@ -210,16 +212,16 @@ void find_cause(const std::vector<MemberEvent>& events, MemberEvent& change) {
     return;
   }
   change.severity = "warning";
-  // After a take-over the former primary may say that it stepped down for lack of the store. That is not the cause: the
-  // standbys did not wait for it.
+  // After a fast failover the former primary may say that it stepped down because it lost the store. That is not the
+  // cause: the standbys did not wait for it.
   const bool was_fenced = because == "take-over" || because == "fence_command";
   if (const std::string cause = why_it_left(events, change, former); !cause.empty() && !was_fenced) {
-    change.details["cause"] = fmt::format("{} gave up the lead because {}", former, cause);
+    change.details["cause"] = fmt::format("{} stepped down because {}", former, cause);
   } else if (former.empty() || former == change.member) {
     change.details["cause"] = "the cluster had no primary";
   } else {
     change.details["cause"] =
-        fmt::format("the host of {} went silent{}", former, was_fenced ? ", and it was fenced" : "");
+        fmt::format("the host of {} became unreachable{}", former, was_fenced ? ", and it was fenced" : "");
   }
 }
 

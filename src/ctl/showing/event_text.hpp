@@ -11,12 +11,12 @@ namespace matriarch::ctl {
 
 using client::MemberEvent;
 
-// Fills in severity and text, and the detail "cause" where a member took the lead. `events` are sorted by time.
+// Fills in severity and text, and the detail "cause" where a member became the leader. `events` are sorted by time.
 void put_into_words(std::vector<MemberEvent>& events);
 
-// It tells who asked for something, or what changed in the configuration.
+// Whether the event records who requested something, or what changed in the configuration.
 bool is_audit(const MemberEvent& event);
-// It is worth a line of `status`.
+// Whether `status` shows the event.
 bool is_notable(const MemberEvent& event);
 
 // {"at", "member", "kind", "severity", "text", "details"}.

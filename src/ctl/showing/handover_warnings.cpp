@@ -56,22 +56,23 @@ boost::json::object tell_sessions_in_the_way(Context& context, const model::Clus
     const model::MemberName& name = members[i]->name;
     const auto node = object_in(answers[i]);
     if (node.empty()) {
-      fmt::print(context.out(), "{} does not answer: which sessions would be ended there is not known\n", name);
+      fmt::print(context.out(), "{} is unreachable, so the sessions that would be terminated there are unknown\n",
+                 name);
       continue;
     }
     const bool leads = cluster.is_led_by(name);
     if (!leads && may_lead(*members[i]) && replay_waits_on_purpose(node)) {
       fmt::print(context.out(),
-                 "Replay on {} is paused or delayed: who would block it is not known yet. With over 16 MB left, a "
-                 "switchover is refused\n",
+                 "Replay on {} is paused or delayed, so the sessions that would block it are not known yet. A "
+                 "switchover is refused if more than 16 MB remain to be replayed\n",
                  name);
     }
     const std::string who = leads ? outside_receivers_in(node, cluster) : replay_blockers_in(node);
     if (who.empty()) continue;
-    const char* when = leads                   ? "with all its other sessions"
-                       : may_lead(*members[i]) ? "in this order, until its replay goes on"
+    const char* when = leads                   ? "along with all other sessions"
+                       : may_lead(*members[i]) ? "in this order, until its replay continues"
                                                : "if commits need this standby";
-    fmt::print(context.out(), "Would end on {}, {}: {}\n", name, when, model::on_one_line(who));
+    fmt::print(context.out(), "Would terminate on {}, {}: {}\n", name, when, model::on_one_line(who));
     ended[name.text] = who;
   }
   return ended;
@@ -80,14 +81,16 @@ boost::json::object tell_sessions_in_the_way(Context& context, const model::Clus
 void refuse_loss_of(const boost::json::array& slots) {
   if (!slots.empty())
     throw Failure{
-        "No switchover: it would lose a logical slot. Keep that as said above, or drop it if nobody needs it"};
+        "Switchover refused: it would lose a logical slot. Preserve the slot as shown above, or drop it if it is not "
+        "needed"};
 }
 
 boost::json::array warn_of_unkept_slots(Context& context, const Facts& facts) {
-  std::ostream& to = context.strict() ? context.progress() : context.streams().err;  // patronictl's output stays
+  // patronictl's standard output must not change
+  std::ostream& to = context.strict() ? context.progress() : context.streams().err;
   boost::json::array names;
   for (const auto& slot : find_unkept_slots(facts)) {
-    to << fmt::format("Warning: {}. To keep it (each standby restarts once), first run:\n  {}\n", slot.says,
+    to << fmt::format("Warning: {}. To preserve the slot (each standby restarts once), first run:\n  {}\n", slot.says,
                       checks::advice_from(slot.remedy, context.invocation(), facts.cluster_name, "").text());
     names.emplace_back(slot.name);
   }

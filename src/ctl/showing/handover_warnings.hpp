@@ -1,4 +1,4 @@
-// What a planned change of primary would cost: logical slots, and sessions that are ended.
+// What a planned change of primary would cost: logical slots, and sessions that are terminated.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -11,14 +11,14 @@ namespace matriarch::ctl {
 
 // Warns of each logical slot that the next primary would lack. Returns their names.
 boost::json::array warn_of_unkept_slots(Context& context, const Facts& facts);
-// Throws Failure if there is one.
+// Throws Failure unless `slots` is empty.
 void refuse_loss_of(const boost::json::array& slots);
 
-// One question to the leader, so that a cluster without any need not wait for the answers of all members.
+// Asks only the leader, so that a cluster without logical slots need not wait for the answers of all members.
 bool leader_has_logical_slots(Context& context, const model::Cluster& cluster);
 
-// For a dry run. Asks the members whose sessions would be ended, and prints a line for each that has any. Returns them
-// by member. `candidate` may be empty.
+// For a dry run. Queries the members whose sessions would be terminated, and prints a line for each that has any.
+// Returns the sessions by member. `candidate` may be empty.
 boost::json::object tell_sessions_in_the_way(Context& context, const model::Cluster& cluster,
                                              const std::string& candidate);
 

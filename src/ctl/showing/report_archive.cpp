@@ -21,14 +21,14 @@ constexpr std::chrono::seconds kPatienceWithTools{30};
 constexpr const char* kReportFolder = "matriarch-report";
 constexpr off_t kEndOfLog = 512 << 10;
 
-// Reads whole lines only: half a line may be a secret without its name. Without `may_be_roots` root's files are
-// refused: the server's user says where its logs are, and must not make root pack such a file.
+// Reads whole lines only: half a line may be a secret without its name. Without `may_be_roots`, root's files are
+// refused: the server's user decides where its logs are, and must not be able to make root pack such a file.
 system::SystemResult<std::string> read_end(const std::string& path, bool may_be_roots) {
   const system::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   struct stat status{};
   if (!file || ::fstat(file.get(), &status) != 0) return system::failed("open", path);
   if (!S_ISREG(status.st_mode) || (status.st_uid == 0 && !may_be_roots))
-    return system::failed_with(EPERM, path + " is no log of the service");
+    return system::failed_with(EPERM, path + " is not a log file of the service");
   const off_t from = std::max<off_t>(status.st_size - kEndOfLog, 0);
   std::string text(static_cast<std::size_t>(status.st_size - from), '\0');
   const ssize_t got = ::pread(file.get(), text.data(), text.size(), from);

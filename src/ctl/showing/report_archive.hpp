@@ -1,4 +1,4 @@
-// The archive that `report` writes. Nothing gets into it but through the redaction.
+// The archive that `report` writes. Everything that goes into it is redacted.
 #pragma once
 
 #include <boost/json.hpp>
@@ -19,12 +19,12 @@ class ReportArchive {
   ReportArchive(const ReportArchive&) = delete;
   ReportArchive& operator=(const ReportArchive&) = delete;
 
-  // It must have learnt the secrets before anything is added.
+  // The redaction must have learnt the secrets before anything is added.
   settings::Redaction redaction;
 
   // A JSON document whose name ends in .json is redacted string by string, so that it stays valid.
   void add(const std::string& name, const std::string& text);
-  // These take what `filter` leaves; without one, all.
+  // These add what `filter` returns, or everything if there is no filter.
   using Filter = std::string (*)(std::string_view text);
   void add_end_of(const std::string& name, const std::filesystem::path& log, Filter filter);
   void add_output_of(const std::string& name, std::vector<std::string> argv, Filter filter);

@@ -11,8 +11,9 @@
 namespace matriarch::ctl {
 namespace {
 
-constexpr std::size_t kNarrowest = 40;  // below this a word a line would be worse than the terminal's own breaks
-constexpr std::size_t kIndent = 11;     // of the texts of `status`
+// Below this width, one word per line would be worse than the terminal's own breaks.
+constexpr std::size_t kNarrowest = 40;
+constexpr std::size_t kIndent = 11;  // of the texts of `status`
 
 std::string_view colour_of(Verdict verdict) {
   switch (verdict) {

@@ -1,4 +1,4 @@
-// A report on a terminal: lines that fit, and the verdict in its colour. Elsewhere nothing changes.
+// Prints a report on a terminal, with lines that fit and the verdict in colour. Other output is left unchanged.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ Screen screen_of(const Streams& streams, const std::map<std::string, std::string
 // The lines under this label are not broken, so that they can be copied.
 inline constexpr const char* kLabelOfSteps = "next";
 
-// Breaks lines between words; what follows stands below the text of the line, `indent` columns from the left.
+// Breaks lines between words. Continuation lines are indented by `indent` columns, to align with the text above.
 std::string wrapped(const std::string& text, std::size_t width, std::size_t indent);
 
 // `report` has the verdict as a word of its first line.

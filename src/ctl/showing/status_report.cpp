@@ -68,7 +68,7 @@ std::string since_text(const Facts& facts) {
 std::string_view name_of_change(const std::string& how) {
   if (how == "switchover" || how == "stop") return "a planned change";
   if (how == "forced") return "a forced failover";
-  return how == "failover" ? "a failover" : how == "restart" ? "a restart" : "a change";
+  return how == "failover" ? "a failover" : how == "restart" ? "a restart" : "a role change";
 }
 
 // Of the last hour, as the new primary has put it on record. Patroni and earlier versions do not.
@@ -81,7 +81,7 @@ std::string change_line(const Facts& facts) {
   const std::string loss = change.lost_bytes > 0  ? fmt::format(", and lost at least {} of WAL", checks::bytes_text(change.lost_bytes))
                            : change.may_have_lost ? ", and may have lost the last commits"
                                                   : "";
-  return fmt::format("{} {} ago {} {} the primary{}; `events` tells why", name_of_change(change.how), age_text(*since, facts.at),
+  return fmt::format("{} {} ago {} {} the primary{}; `events` shows the cause", name_of_change(change.how), age_text(*since, facts.at),
                      change.how == "restart" ? "left" : "made", primary, loss);
 }
 
@@ -89,8 +89,8 @@ std::string head_line(const Facts& facts, const Judgement& judgement) {
   const auto timeline = facts.leader() ? facts.leader()->live.timeline : std::nullopt;
   const std::string who = facts.cluster.leader ? fmt::format("{} {}{}", model::modes_of(facts.cluster).standby_cluster ? "standby leader" : "primary", facts.cluster.leader->name, since_text(facts))
                           : facts.store_answered() ? std::string("no leader")
-                                                   : std::string("leader not known");
-  const std::string store = facts.store_answered() ? fmt::format("{} {} {} ms", facts.store_kind, facts.refused_writer() ? "refuses writes" : "ok", facts.store_milliseconds) : fmt::format("{} {}", facts.store_kind, facts.store_refuses ? "refuses" : "unreachable");
+                                                   : std::string("leader unknown");
+  const std::string store = facts.store_answered() ? fmt::format("{} {} {} ms", facts.store_kind, facts.refused_writer() ? "rejects writes" : "ok", facts.store_milliseconds) : fmt::format("{} {}", facts.store_kind, facts.store_refuses ? "denies access" : "unreachable");
   return fmt::format("{}  {:<7}  {}   PostgreSQL {}   TL {}   {}\n", facts.cluster_name, to_text(judgement.verdict), who, postgres_text(facts),
                      timeline ? fmt::format("{}", *timeline) : "?", store);
 }
@@ -136,7 +136,7 @@ std::string blocked_line(const Candidate& candidate) {
   for (const auto& gate : candidate.gates) {
     if (!gate.ok) why += (why.empty() ? "" : "; ") + gate.says;
   }
-  return fmt::format("{}  {}", candidate.name, why);
+  return fmt::format("{} cannot be promoted: {}", candidate.name, why);
 }
 
 std::string planned_at(const std::string& schedule, const Facts& facts) {
@@ -166,13 +166,13 @@ std::string role_text(const Facts& facts, const MemberFacts& member) {
     case model::MemberRole::kStandbyLeader: return "leader";
     case model::MemberRole::kSyncStandby: return "sync";
     case model::MemberRole::kQuorumStandby: return "quorum";
-    case model::MemberRole::kReplica: return "replica";
+    case model::MemberRole::kReplica: return "standby";
   }
-  return "replica";
+  return "standby";
 }
 
 std::string state_text(const MemberFacts& member) {
-  if (!member.live.there) return "missing";
+  if (!member.live.there) return "unreachable";
   if (member.live.needs_copy) return "diverged";
   return member.live.replication_state.empty() ? member.live.state : member.live.replication_state;
 }
@@ -182,7 +182,7 @@ std::string read_only_note(const MemberFacts& member, model::Milliseconds longes
   const auto& census = member.live.inventory.census;
   const std::chrono::seconds oldest(census && census->load ? census->load->oldest_transaction_seconds : 0);
   if (oldest.count() == 0) return "read-only";
-  return fmt::format("read-only, holds back vacuum for {} (at most {})", duration_text(oldest), duration_text(std::chrono::ceil<std::chrono::seconds>(longest_report)));
+  return fmt::format("read-only, has held back vacuum for {} (limit {})", duration_text(oldest), duration_text(std::chrono::ceil<std::chrono::seconds>(longest_report)));
 }
 
 std::string notes_of(const Facts& facts, const MemberFacts& member, const Judgement& judgement) {
@@ -190,14 +190,14 @@ std::string notes_of(const Facts& facts, const MemberFacts& member, const Judgem
   const auto add = [&](const std::string& note) { notes += (notes.empty() ? "" : ", ") + note; };
   if (!member.live.there) add(member.live.error);
   const auto candidate = std::ranges::find(judgement.candidates, member.name, &Candidate::name);
-  if (candidate != judgement.candidates.end() && !candidate->eligible() && is_merely_asynchronous(*candidate, judgement)) add("not first in line");
+  if (candidate != judgement.candidates.end() && !candidate->eligible() && is_merely_asynchronous(*candidate, judgement)) add("not next in line for failover");
   const auto read_only = client::has_taken_read_only(member.stored) ? client::read_only_members(facts.cluster) : decltype(model::DynamicSettings::read_only)();
   if (read_only.contains(member.stored.name)) add(read_only_note(member, read_only.at(member.stored.name)));
   else if (member.stored.tags.nofailover()) add("nofailover");
   if (const auto takes = replay_time_of(member.live); takes >= std::chrono::seconds(1)) add(checks::rough_time_text(takes) + " to replay");
   if (const auto& warmth = member.live.warmth; warmth && warmth->working_set_bytes > 0) add(fmt::format("cache {}% warm", warmth->percent()));
   if (member.live.pending_restart) add("pending restart");
-  if (const auto upstream = member.stored.tags.replicatefrom()) add("follows " + upstream->text);
+  if (const auto upstream = member.stored.tags.replicatefrom()) add("replicates from " + upstream->text);
   if (const auto& task = model::object_at(member.live.own, "task"); !task.empty()) {
     add(cell_at(task, "kind") + (cell_at(task, "progress").empty() ? "" : ": " + cell_at(task, "progress")));
   }
@@ -230,9 +230,9 @@ std::string member_rows(const Facts& facts, const Judgement& judgement) {
   for (const auto& member : facts.lost) {
     const auto stray = std::ranges::find(facts.strays, member.name, &MemberFacts::name);
     if (stray == facts.strays.end()) rows.push_back({member.name, "-", "lost", "?", lost_note(member, facts)});
-    else rows.push_back({member.name, stray->live.runs_as_primary() ? "primary" : "-", "lost", "?", "answers, outside of this store: PostgreSQL is " + stray->live.state});
+    else rows.push_back({member.name, stray->live.runs_as_primary() ? "primary" : "-", "lost", "?", "reachable, but not connected to this store: PostgreSQL is " + stray->live.state});
   }
-  for (const auto& name : facts.held) rows.push_back({name, "-", "held", "-", operation_of(facts).kind.empty() ? "by an operation that has ended" : "by " + operation_of(facts).kind});
+  for (const auto& name : facts.held) rows.push_back({name, "-", "held", "-", operation_of(facts).kind.empty() ? "by an operation that has finished" : "by " + operation_of(facts).kind});
   std::sort(rows.begin() + 1, rows.end());
   for (auto& row : rows) {
     for (auto& cell : row) cell = model::on_one_line(cell);
@@ -319,7 +319,7 @@ json::object lost_member_json(const Facts& facts, const checks::LostMember& lost
 
 std::string verdict_text(const Facts& facts, const Judgement& judgement, bool tells_of_service) {
   std::string text = head_line(facts, judgement);
-  text += labelled("doing", operation_lines(facts));
+  text += labelled("progress", operation_lines(facts));
   if (tells_of_service) text += promise_lines(judgement.promise("writes"));
   if (const std::string line = change_line(facts); tells_of_service && !line.empty()) text += labelled("changed", {line});
   std::vector<std::string> because;
@@ -333,10 +333,10 @@ std::string verdict_text(const Facts& facts, const Judgement& judgement, bool te
       because.push_back(fmt::format("{}{}{}{}", cause->follows ? "  so " : "", cause->member, cause->member.empty() ? "" : " ", cause->text));
     } else if (number == kMostAlike + 1) {
       const auto all = std::ranges::count_if(judgement.causes, [&](const auto& one) { return one.code == cause->code && one.member == cause->member; });
-      because.push_back(fmt::format("and {} more of {}: `doctor` and `status --json` have them all, with their steps", all - kMostAlike, cause->code));
+      because.push_back(fmt::format("and {} more findings of {}: `doctor` and `status --json` show them all, with their next steps", all - kMostAlike, cause->code));
     }
   }
-  text += labelled("because", because);
+  text += labelled("problem", because);
   std::vector<std::string> next;
   for (const checks::Advice& step : judgement.steps) {
     if (std::ranges::contains(steps_shown, step) || !std::ranges::contains(steps_left_out, step)) next.push_back(fmt::format("{}. {}", next.size() + 1, step.text()));
@@ -351,7 +351,7 @@ std::vector<std::string> consumer_lines(const Facts& facts) {
   std::ranges::stable_sort(consumers, std::greater(), [](const auto& one) { return std::tuple(!one.slot.active, one.is_on_standby, one.lag_bytes); });
   for (const auto& consumer : std::span(consumers.begin(), named)) {
     lines.push_back(fmt::format("{} is {} behind{}{}", consumer.slot.name, checks::bytes_text(consumer.lag_bytes), consumer.slot.active ? "" : ", not connected",
-                                consumer.is_on_standby ? ", and unprotected: it reads from the standby " + consumer.member : ""));
+                                consumer.is_on_standby ? ", and is unprotected because it reads from the standby " + consumer.member : ""));
   }
   if (const std::span rest(named, consumers.end()); !rest.empty()) {
     const auto idle = std::ranges::count_if(rest, [](const auto& one) { return !one.slot.active; });
@@ -381,11 +381,11 @@ std::string status_text(const Facts& facts, const Judgement& judgement, const st
     const std::string_view name = statement.promise->name;
     if (name == "writes" || !facts.store_answered()) continue;
     const auto more = name == "consumers" ? consumer_lines(facts) : std::vector<std::string>();
-    if (shares_a_line(statement, more)) together[statement.state].push_back(name);
+    if (shares_a_line(statement, more)) together[statement.state].push_back(statement.promise->subject);
     else text += promise_lines(statement, more);
-    if (name == "failover") text += labelled("blocked", blocked);
+    if (name == "failover") text += labelled("excluded", blocked);
   }
-  for (const auto& [state, names] : together) others.push_back(fmt::format("{}: {}", to_text(state), fmt::join(names, ", ")));
+  for (const auto& [state, names] : together) others.push_back(fmt::format("{}: {}", to_label(state), fmt::join(names, ", ")));
   text += labelled("others", others);
   text += labelled("planned", planned_lines(facts));
   if (!facts.members.empty() || !facts.lost.empty() || !facts.held.empty()) text += member_rows(facts, judgement);

@@ -56,11 +56,11 @@ std::string disks_cell(const std::vector<model::DiskRoom>& disks) {
 }
 
 std::string state_cell(const SessionActivity& session) {
-  if (session.awaits_standby()) return "waits for a standby";
+  if (session.awaits_standby()) return "waits: sync standby";
   if (!session.lock) return session.state;
   const auto& [type, mode, seconds] = *session.lock;
-  if (type == "transactionid" || type == "tuple") return "waits for a row";
-  if (type == "virtualxid") return "waits for its end";
+  if (type == "transactionid" || type == "tuple") return "waits: row lock";
+  if (type == "virtualxid") return "waits: transaction end";
   return type == "relation" ? "waits: " + mode.substr(0, mode.rfind("Lock")) : "waits: " + type;
 }
 
@@ -85,13 +85,13 @@ std::string query_cell(const SessionActivity& session) {
 
 // ---- the page -------------------------------------------------------------------------------------------------------
 
-// Every text of others passes `line`.
+// All untrusted text goes through `line`.
 class TopPage {
  public:
   explicit TopPage(const Screen& screen) : screen_(screen) {}
 
   void line(const std::string& text) { copyable(fitted(model::on_one_line(text), screen_.width)); }
-  // It is not cut, and takes as many rows as it needs.
+  // The text is not truncated, and takes as many rows as it needs.
   void copyable(const std::string& text) {
     const std::string visible = model::on_one_line(text);
     rows_ += screen_.width == 0 || visible.empty() ? 1 : (text_width(visible) - 1) / screen_.width + 1;
@@ -122,7 +122,7 @@ class TopPage {
   const std::string& text() const { return text_; }
 
  private:
-  // The mark tells 10.0.0.1 from what is left of 10.0.0.12.
+  // The `~` distinguishes 10.0.0.1 from a truncated 10.0.0.12.
   static std::string fitted(const std::string& text, std::size_t width) {
     return width == 0 || text_width(text) <= width ? text : std::string(cut(text, width - 1)) + '~';
   }
@@ -146,12 +146,12 @@ void show_members(const checks::Facts& facts, std::span<const MemberActivity> me
                     std::to_string(use.active), std::to_string(use.idle_in_transaction), std::to_string(use.waiting),
                     replay_cell(facts, *member), disks_cell(activity->disks)});
   }
-  for (const checks::LostMember& lost : facts.lost) rows.push_back({lost.name, "is lost"});
+  for (const checks::LostMember& lost : facts.lost) rows.push_back({lost.name, "is down or unreachable"});
   for (const std::string& name : facts.held) rows.push_back({name, "is held by an operation"});
   page.table(std::move(rows));
   for (const auto& [member, activity] : members) {
     if (!member->live.replay_blockers.empty())
-      page.line(fmt::format("  Replay on {} waits for: {}", member->name, member->live.replay_blockers));
+      page.line(fmt::format("  Replay on {} is blocked by: {}", member->name, member->live.replay_blockers));
   }
 }
 
@@ -161,12 +161,12 @@ void show_routers(const checks::Facts& facts, TopPage& page) {
     const std::string program = cell_at(way, "program"), waiting = cell_at(way, "waiting");
     if (program == "direct" || program == "vip") continue;
     page.line(fmt::format("  {} at {}:{}: {}", program, model::bracketed(cell_at(way, "host")), cell_at(way, "port"),
-                          waiting.empty() ? "it has not told the primary of its clients"
-                                          : fmt::format("{} of {} clients wait", waiting, cell_at(way, "clients"))));
+                          waiting.empty() ? "has not reported its clients to the primary"
+                                          : fmt::format("{} of {} clients waiting", waiting, cell_at(way, "clients"))));
   }
 }
 
-// Beside the other cells a narrow screen has no room for a query. One that `matters` gets a line of its own there.
+// On a narrow screen a query does not fit next to the other cells. A query that `matters` then gets its own line.
 void add_session(const SessionActivity& session, int depth, bool matters, const TopPage& page,
                  std::vector<CellsOfRow>& rows) {
   const std::string indent(2 * static_cast<std::size_t>(std::clamp(depth, 0, 25)), ' ');
@@ -181,7 +181,7 @@ void add_session(const SessionActivity& session, int depth, bool matters, const 
 }
 
 CellsOfRow head_of_sessions(const model::Activity& activity) {
-  return {"PID", "FOR", "STATE", activity.shows_queries ? "WHO" : "", activity.shows_queries ? "QUERY" : ""};
+  return {"PID", "TIME", "STATE", activity.shows_queries ? "CLIENT" : "", activity.shows_queries ? "QUERY" : ""};
 }
 
 void show_queue(const MemberActivity& one, const model::LockQueue& queue, const std::string& command, TopPage& page) {
@@ -225,13 +225,13 @@ std::string top_text(const checks::Facts& facts, std::span<const MemberActivity>
                      const Screen& screen) {
   TopPage page(screen);
   page.line(fmt::format("{}  {}", facts.cluster_name, checks::time_text(facts.at)));
-  if (!facts.store_answered()) page.line("  The store does not answer, so members may be missing here");
+  if (!facts.store_answered()) page.line("  The store is unreachable, so this list may be incomplete");
   show_members(facts, members, page);
   show_routers(facts, page);
   std::vector<MemberActivity> told;
   std::ranges::copy_if(members, std::back_inserter(told), [](const auto& one) { return one.activity.has_value(); });
   if (std::ranges::any_of(told, [](const auto& one) { return !one.activity->shows_queries; }))
-    page.line("  Users, applications, queries and young transactions are shown only with an admin's login");
+    page.line("  Users, applications, queries and recent transactions are shown only with admin credentials");
   // What does not fit on the screen is cut off at its end.
   for (const MemberActivity& one : told) {
     for (const model::LockQueue& queue : one.activity->lock_queues) show_queue(one, queue, command, page);

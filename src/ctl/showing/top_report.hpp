@@ -9,7 +9,8 @@
 
 namespace matriarch::ctl {
 
-// `command`: how this `top` was called, for the line that ends a session. With a width or height, it fits the screen.
+// `command` is how this `top` was called, for the line that terminates a session. If the screen has a width or height,
+// the text fits it.
 std::string top_text(const checks::Facts& facts, std::span<const client::MemberActivity> members,
                      const std::string& command, const Screen& screen);
 

@@ -1,4 +1,4 @@
-// Everything a command says goes through here: names, reasons and answers of others stay text on the terminal.
+// All output of a command goes through here, so that untrusted names, reasons and answers cannot control the terminal.
 #pragma once
 
 #include <ostream>
@@ -8,7 +8,7 @@
 
 namespace matriarch::ctl {
 
-// Hands whole lines on, escape sequences and the like written out (model/visible_text.hpp).
+// Passes on whole lines, with escape sequences and the like made visible (model/visible_text.hpp).
 class VisibleBuffer : public std::streambuf {
  public:
   explicit VisibleBuffer(std::ostream& target) : target_(target) {}

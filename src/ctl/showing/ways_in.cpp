@@ -22,7 +22,7 @@ std::string way_cell(const boost::json::value& value) {
   if (!value.is_array()) return value.is_null() ? "?" : cell_text(value);
   std::string names;
   for (const auto& name : value.get_array()) names += (names.empty() ? "" : ", ") + cell_text(name);
-  return names.empty() ? "nobody" : names;
+  return names.empty() ? "none" : names;
 }
 
 }  // namespace
@@ -55,7 +55,7 @@ boost::json::array ways_in_json(const checks::Facts& facts) {
 
 std::string ways_in_text(const checks::Facts& facts) {
   Records records{
-      .columns = {{"Way"}, {"Name"}, {"Address"}, {"Leads to"}, {"Clients", "", true}, {"Waiting", "", true}}};
+      .columns = {{"Method"}, {"Name"}, {"Address"}, {"Routes to"}, {"Clients", "", true}, {"Waiting", "", true}}};
   for (const auto& value : ways_in_json(facts)) {
     const boost::json::object& way = value.get_object();
     const std::string program = cell_at(way, "program"), port = cell_at(way, "port");
@@ -69,8 +69,10 @@ std::string ways_in_text(const checks::Facts& facts) {
          boost::json::value(model::bracketed(cell_at(way, "host")) + (port.empty() ? "" : ":" + port)),
          told("leads_to"), told("clients"), told("waiting")});
   }
-  if (records.rows.empty()) return "No way in is set up. To choose one: /usr/share/doc/matriarch/connecting.md\n";
-  return render(records, Format::kPretty, {.title = " Ways in: " + facts.cluster_name + " "});
+  if (records.rows.empty())
+    return "No router or virtual IP is set up. To choose a connection method, see "
+           "/usr/share/doc/matriarch/connecting.md\n";
+  return render(records, Format::kPretty, {.title = " Connection methods: " + facts.cluster_name + " "});
 }
 
 }  // namespace matriarch::ctl

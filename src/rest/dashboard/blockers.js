@@ -1,4 +1,4 @@
-// Who blocks whom, from the document of `matriarch top --json`. The servers are asked only while a session waits.
+// The lock queues, from the document of `matriarch top --json`. The servers are asked only while a session waits.
 import {byId, draw, el} from "./dom.js";
 import {openAdminLogin} from "./dialog.js";
 import {readTop, showsQueries} from "./source.js";
@@ -29,9 +29,9 @@ function sessionRow(session) {
 function queueOf(member, queue, i) {
   const unlisted = queue.roots + queue.waiting - queue.sessions.length, {next} = queue;
   return el("div", {class: "queue"},
-    el("h3", {}, `On ${member}, ${queue.waiting === 1 ? "1 session waits" : `${queue.waiting} sessions wait`}, for up to ${duration(queue.longest_wait_seconds)}`),
+    el("h3", {}, `On ${member}, ${queue.waiting === 1 ? "1 session has" : `${queue.waiting} sessions have`} waited for up to ${duration(queue.longest_wait_seconds)}`),
     el("ul", {}, queue.sessions.map(sessionRow), unlisted > 0 && el("li", {class: "quiet"}, `and ${unlisted} more`)),
-    next.action && el("div", {}, "To free them, ", adviceOf({...next, host: next.host && member}, ["command", "sql"].includes(next.kind), `copy-queue-${member}-${i}`)));
+    next.action && el("div", {}, "To unblock them, ", adviceOf({...next, host: next.host && member}, ["command", "sql"].includes(next.kind), `copy-queue-${member}-${i}`)));
 }
 
 async function isAdmin(login) {
@@ -59,7 +59,7 @@ export async function showBlockers(report) {
     show(await readTop());
   } catch (error) {
     byId("blockers").hidden = false;
-    draw("queues", el("p", {}, `Sessions wait for locks, but they cannot be listed: ${error.message}`));
+    draw("queues", el("p", {}, `Sessions are waiting for locks, but cannot be listed: ${error.message}`));
   }
   isAsking = false;
 }

@@ -1,4 +1,4 @@
-// Looks at the cluster on each event, and every few seconds.
+// Polls the cluster on each event, and every few seconds.
 import {clusterActions, memberActions, takesPart} from "./actions.js";
 import {showBlockers} from "./blockers.js";
 import {openAction, openWhatIf, tellDialog} from "./dialog.js";
@@ -29,7 +29,7 @@ function toggle(name) {
 // A node that does not answer runs no command.
 const button = (id, title, click, isDangerous) => el("button", {type: "button", id, class: isDangerous && "danger", disabled: failures > 0, click}, title);
 const actionButton = (action) => button(`do-${action.words.command}-${action.words.on ?? ""}`, action.title, () => openAction(action, look), action.danger);
-const buttonsFor = (member) => [takesPart(report, member) && button("what-if", "What if it were lost?", () => openWhatIf(member.name)), memberActions(report, member).map(actionButton)];
+const buttonsFor = (member) => [takesPart(report, member) && button("what-if", "What if it fails?", () => openWhatIf(member.name)), memberActions(report, member).map(actionButton)];
 
 function show() {
   document.body.classList.toggle("stale", failures > 0);
@@ -77,13 +77,13 @@ async function plot() {
 }
 
 async function fail(why) {
-  warn(`${location.host} does not answer${why}. ${report ? "What is below is old." : ""}`);
+  warn(`${location.host} is unreachable${why}. ${report ? "The information below is out of date." : ""}`);
   ++failures;
   show();
   if (failures >= kFailuresBeforeMoving) await moveOn(apis);
 }
 
-// A host that is lost closes no connection, so the page has to ask.
+// A host that fails closes no connection, so the page has to poll.
 async function feelPulse() {
   if (isFeeling) return;
   isFeeling = true;
@@ -100,10 +100,10 @@ async function takeReport() {
   if (isFirst) scrollToOpened();
   tellDialog(report);
   showBlockers(report);
-  // That the store is away, the report says itself.
+  // The report itself says when the store is unreachable.
   if (report.store.ok) await showStore().then(() => warn(""), (error) => warn(`Configuration and timelines cannot be read: ${error.message}`));
   else warn("");
-  plot().catch((error) => draw("plots-trouble", `It cannot be read: ${error.message}`));
+  plot().catch((error) => draw("plots-trouble", `The plots cannot be loaded: ${error.message}`));
 }
 
 async function look() {

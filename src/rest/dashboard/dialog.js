@@ -11,7 +11,7 @@ const loginFields = () => [el("label", {}, "User", el("input", {name: "user", au
   el("label", {}, "Password", el("input", {name: "password", type: "password", autocomplete: "current-password"}))];
 const typedLogin = ({elements}) => elements.user?.value ? `${elements.user.value}:${elements.password.value}` : null;
 
-// While an answer is missing: looks at each new report for what became of the command.
+// Set when a command's response was lost: checks each new report for the command's outcome.
 let watch = null;
 export const tellDialog = (report) => watch?.(report);
 
@@ -33,24 +33,24 @@ const orders = (result) => el("ul", {}, result.would_send.map((order) =>
 // A member that refuses has an `answer`; one that was not reached has an `error`.
 function reasonOf(result) {
   const members = (result.members ?? []).filter((member) => !member.ok).map((member) => `${member.name}: ${member.error ?? member.answer}`);
-  return [result.error, ...members].filter(Boolean).join("; ") || "it did not succeed";
+  return [result.error, ...members].filter(Boolean).join("; ") || "the command failed";
 }
 
-// `state` is "done", "refused", "login" or "unknown". Only the node's word shows that a command was not done.
+// `state` is "done", "refused", "login" or "unknown". Only the node's own refusal proves that a command did not run.
 async function outcomeOf(words, login) {
   try {
     const result = await command(words, login);
     return result.ok ? {state: "done", result} : {state: result.ok === null ? "unknown" : "refused", why: reasonOf(result)};
   } catch (error) {
-    if (!(error instanceof Refused)) return {state: words.dry_run ? "refused" : "unknown", why: `no answer came (${error.message})`};
+    if (!(error instanceof Refused)) return {state: words.dry_run ? "refused" : "unknown", why: `there was no response (${error.message})`};
     if (error.status === 401) return {state: "login", why: login ? "Wrong user or password." : "Please log in."};
-    return error.needsRole ? {state: "login", why: `Not with this login: ${error.message}.`} : {state: "refused", why: error.message};
+    return error.needsRole ? {state: "login", why: `Permission denied: ${error.message}.`} : {state: "refused", why: error.message};
   }
 }
 
 function askLogin(form) {
   const place = form.querySelector(".login"), isFirst = place.childElementCount === 0;
-  if (isFirst) place.append(el("p", {}, "This needs the login of the REST API."), ...loginFields());
+  if (isFirst) place.append(el("p", {}, "This command requires REST API credentials."), ...loginFields());
   form.elements.password.value = "";
   form.elements[form.elements.user.value ? "password" : "user"].focus();
 }
@@ -63,7 +63,7 @@ function wordsOf(action, form) {
 
 // `changed` is called when the cluster may have changed.
 export function openAction(action, changed) {
-  const look = el("button", {type: "button", class: "main", click: () => run(true)}, "Show what it would do");
+  const look = el("button", {type: "button", class: "main", click: () => run(true)}, "Preview");
   const sure = el("button", {type: "submit", class: action.danger ? "main danger" : "main", hidden: true}, action.title);
   const title = action.words.member ? `${action.title}: ${action.words.member}` : action.title;
   const {form, say} = open(title, [el("p", {}, action.effect), action.fields?.(), el("div", {class: "login"})], [look, sure], {
@@ -74,7 +74,7 @@ export function openAction(action, changed) {
     if (look.disabled || look.hidden || !form.reportValidity()) return;
     const words = wordsOf(action, form);
     look.disabled = sure.disabled = true;
-    say("", isDryRun ? "Looking at what it would do" : "Working");
+    say("", isDryRun ? "Preparing the preview" : "Running");
     const {state, why, result} = await outcomeOf({...words, dry_run: isDryRun}, typedLogin(form));
     look.disabled = sure.disabled = false;
     sure.hidden = !(isDryRun && state === "done");
@@ -84,26 +84,26 @@ export function openAction(action, changed) {
     }
     if (state === "refused") return say("down", `Not done: ${why}`);
     if (isDryRun) {
-      say("", "It would send:", orders(result));
+      say("", "The command would send:", orders(result));
       return sure.focus();
     }
     look.hidden = true;
     if (state === "done") say("ok", "Done.");
-    else say("warn", `It may have been done: ${why}. See what the page shows before you try again.`);
-    if (state === "unknown" && form.isConnected) watch = (report) => action.isDone?.(report, words) && say("ok", "Done, as the cluster shows. Only the answer was lost.");
+    else say("warn", `The command may have run: ${why}. Check the cluster's state before you try again.`);
+    if (state === "unknown" && form.isConnected) watch = (report) => action.isDone?.(report, words) && say("ok", "Done. The response was lost, but the cluster shows the change.");
     changed();
   }
 }
 
 // ---- others ----
 
-// Who would lead without this member, by the rules that decide in earnest.
+// Which member would be the leader without this one, according to the real failover rules.
 export async function openWhatIf(name) {
-  const {say} = open(`If ${name} were lost`);
-  say("", "Asking the rules");
+  const {say} = open(`If ${name} failed`);
+  say("", "Evaluating the failover rules");
   try {
     const outlook = await read(`/matriarch/what-if?down=${encodeURIComponent(name)}`);
-    say("", el("ul", {}, outlook.members.map((member) => el("li", {}, el("strong", {}, member.name), member.leads ? " leads: " : ": ", member.says))), el("p", {}, outlook.writes));
+    say("", el("ul", {}, outlook.members.map((member) => el("li", {}, el("strong", {}, member.name), member.leads ? " would be the leader: " : ": ", member.says))), el("p", {}, outlook.writes));
   } catch (error) {
     say("down", error.message);
   }
@@ -116,7 +116,7 @@ export function openAdminLogin(purpose, isAdmin) {
     say("", "Logging in");
     try {
       if (await isAdmin(typedLogin(form))) return byId("dialog").close();
-      say("down", "Wrong user or password, or not the login of an admin.");
+      say("down", "Wrong user or password, or the user is not an admin.");
     } catch (error) {
       say("down", error.message);
     }

@@ -16,7 +16,7 @@ export function el(tag, attributes = {}, ...children) {
 
 export const byId = (id) => document.getElementById(id);
 
-// Whether something is unfolded is the reader's choice.
+// The attribute `open` is left alone, because the reader decides what is expanded.
 function update(node, wanted) {
   if (node instanceof Text) {
     if (node.data !== wanted.data) node.data = wanted.data;

@@ -4,7 +4,7 @@ import {moment} from "./words.js";
 
 const kPhases = ["fence", "grace", "election", "promotion"], kPhasesOfTakeover = ["seal", "grace", "cut", "votes", "store", "promotion"];
 
-// What operators read for the fields of the event.
+// The labels for the event's timing fields.
 const kPhaseNames = {seal: "silence", grace: "grace period", cut: "fencing", fence: "fence command", votes: "comparing"};
 
 const kLongestHandover = 15 * 60e3;
@@ -32,7 +32,7 @@ function timingOf(event, events) {
 
 // All bars share one scale, so that failovers can be compared.
 function bar({phases, isWhole}, longest) {
-  const total = `${(sumOf(phases) / 1000).toFixed(1)} s ${isWhole ? "in all" : "after the old lease had ended"}`;
+  const total = `${(sumOf(phases) / 1000).toFixed(1)} s ${isWhole ? "in total" : "after the old lease had expired"}`;
   return el("details", {}, el("summary", {class: "quiet"}, `Took ${total}`),
     el("div", {class: "phases"}, phases.map(([, length], i) => el("span", {class: `colour-${i % 5}`, style: `width: ${100 * length / longest}%`}))),
     el("div", {class: "legend"}, phases.map(([name, length], i) => el("span", {class: `colour-${i % 5}`}, `${name} ${length} ms`))));
@@ -49,6 +49,6 @@ export function showEvents({events}) {
     el("div", {class: "sentence"}, event.text, timings.has(event) && bar(timings.get(event), longest)));
   for (const list of ["events", "requests", "config-changes"]) {
     const rows = events.filter((event) => listOf(event) === list).reverse().map(row);
-    draw(list, rows.length ? rows : el("li", {class: "quiet"}, "None lately."));
+    draw(list, rows.length ? rows : el("li", {class: "quiet"}, "No recent entries."));
   }
 }

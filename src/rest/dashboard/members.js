@@ -1,4 +1,4 @@
-// A card for each member, in the tree of who streams from whom.
+// A card for each member, in a tree that shows the replication topology.
 import {byId, draw, el} from "./dom.js";
 import {bytes, duration, findingText, moment, plain} from "./words.js";
 
@@ -16,7 +16,7 @@ const address = ({host, port}) => host && `${host.includes(":") ? `[${host}]` : 
 const causesOf = (report, member) => report.because.filter((cause) => cause.member === member.name);
 const isServing = (report) => !["down", "split", "unknown"].includes(report.verdict);
 
-// Green says that the member does its job, and none does while the cluster is down.
+// Green means that the member does its job. No member is green while the cluster is down.
 function healthOf(report, member) {
   if (member.state === "held") return "warn";
   if (!member.live) return "down";
@@ -35,8 +35,8 @@ function roleOf(report, member) {
 
 function stateOf(member) {
   if (member.lost && member.last_seen) return ["last seen ", moment(member.last_seen)];
-  if (member.state === "held") return "takes no part for now";
-  return member.live ? member.state ?? "unknown" : "does not answer";
+  if (member.state === "held") return "held by a restore or upgrade";
+  return member.live ? member.state ?? "unknown" : "unreachable";
 }
 
 // agent_version is Patroni's, which Matriarch claims too.
@@ -62,7 +62,7 @@ function gaugesOf({load, disk_used_percent: disk}) {
   const age = load?.transaction_id_age;
   return [load && gauge("Connections", `${load.connections} of ${load.max_connections}`, load.connections / load.max_connections),
     disk !== null && gauge("Disk", `${disk} % used`, disk / 100),
-    load && gauge("Transaction id age", age < 1e6 ? age.toLocaleString("en") : `${Math.round(age / 1e6)} million`, age / 2 ** 31),
+    load && gauge("Transaction ID age", age < 1e6 ? age.toLocaleString("en") : `${Math.round(age / 1e6)} million`, age / 2 ** 31),
     load && gauge("Oldest transaction", load.oldest_transaction_seconds ? duration(load.oldest_transaction_seconds) : "under 1 s")];
 }
 
@@ -70,8 +70,8 @@ let longestLease = 1;
 
 function leaseOf({lease_margin_seconds: left}) {
   longestLease = Math.max(longestLease, left ?? 0);
-  const title = left === null ? "it holds no lease" : `${left.toFixed(1)} s of the lease are left`;
-  return el("span", {class: "lag"}, "lease ", el("meter", {id: "lease", min: 0, max: longestLease, value: left ?? 0, title, "aria-label": "Time left of the lease"}));
+  const title = left === null ? "No lease held" : `The lease expires in ${left.toFixed(1)} s`;
+  return el("span", {class: "lag"}, "lease ", el("meter", {id: "lease", min: 0, max: longestLease, value: left ?? 0, title, "aria-label": "Remaining lease time"}));
 }
 
 function card(report, member, isOpen, click) {
@@ -98,7 +98,7 @@ function details(member, buttons) {
     el("table", {}, el("tbody", {},
       row("Address", address(member)), row("Timeline", member.timeline), row("WAL received", member.receive_lsn ?? "-"),
       row("WAL replayed", member.replay_lsn ?? "-"), row("Tags", tags || "none"), row("Agent", agentOf(member)))),
-    member.gates.length > 0 && el("h3", {}, "May it lead?"),
+    member.gates.length > 0 && el("h3", {}, "Can it be promoted?"),
     el("ul", {class: "gates"}, member.gates.map((gate) => el("li", {class: gate.ok ? "yes" : "no"}, gate.text))));
 }
 
@@ -113,6 +113,6 @@ export function showMembers(report, {opened, toggle, buttonsFor}) {
       below.length > 0 && el("ul", {"aria-label": `stream from ${member.name}`}, below));
   }
   byId("members-missing").hidden = report.store.ok;
-  // Where nobody leads, all stand side by side. So do members that name each other as their source.
+  // Without a leader, all members are shown side by side. So are members that name each other as their source.
   draw("topology", [...report.members.filter((member) => member.name === report.leader), ...report.members].map(branch));
 }

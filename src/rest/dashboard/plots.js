@@ -4,11 +4,11 @@ import {bytes, timeText} from "./words.js";
 
 const kHour = 3600e3, kColours = ["#2b87c8", "#cc7a00", "#a868c9", "#1a9c8c", "#d1608f", "#7d8a86"], kColoursOfMembers = 5, kColourOfCluster = 5;
 
-// By member. What a member told stays when it is lost.
+// By member. A member's samples are kept when that member becomes unreachable.
 const known = new Map();
 
-// By member. They are dealt to all members by name, not to those that have a line, so that each has the same in every
-// plot and on every member's page, also while another is lost.
+// By member. Colours are assigned to all members by name, not only to those that have a line, so that a member has the
+// same colour in every plot and on every member's page, even while another member is down.
 const colours = new Map();
 
 function dealColours(members) {
@@ -54,7 +54,7 @@ function rowsOf(lines, key, now, span) {
   return Array.from({length: 301}, (_, i) => rowAt(now - span + i * step));
 }
 
-// The library is not needed for the first look at the page.
+// Dygraphs is loaded late, because the first view of the page does not need it.
 let library = null;
 const loadLibrary = () => library ??= new Promise((loaded, failed) => document.head.append(el("script", {
   src: "/dashboard/dygraph.min.js", load: loaded, error: () => { library = null; failed(new Error("the plotting library did not load")); }})));
@@ -81,7 +81,7 @@ function drawMarks(changes, canvas, area, graph) {
   canvas.restore();
 }
 
-// The library writes its labels as markup, so it gets numbers alone, and never a member's name.
+// Dygraphs writes its labels as markup, so it gets numbers alone, and never a member's name.
 function drawPlot(plot, changes, now, span) {
   const {key, title, leastTop, text, axis, merge = (lines) => lines} = plot, figure = figureOf(plot);
   const lines = merge([...known.keys()].sort()
@@ -109,7 +109,7 @@ function drawPlot(plot, changes, now, span) {
   else figure.graph = new Dygraph(figure.place, rows, options);
 }
 
-// `timelines` is /history, which knows of promotions also when their member is lost.
+// `timelines` is /history, which lists a promotion even if the promoted member is down.
 export async function showPlots(members, timelines, now) {
   dealColours(members);
   await loadLibrary();

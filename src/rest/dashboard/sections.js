@@ -4,7 +4,7 @@ import {byId, copyable, draw, el} from "./dom.js";
 import {kVitals, promiseText} from "./summary.js";
 import {asSentence, bytes, moment} from "./words.js";
 
-const kPromiseStates = {"kept": ["ok", "Kept"], "not kept": ["risk", "Not kept"], "unknown": ["", "Unknown"], "not asked for": ["", "Not asked for"]};
+const kPromiseStates = {"kept": ["ok", "Holds"], "not kept": ["risk", "Not guaranteed"], "unknown": ["", "Unknown"], "not asked for": ["", "Not configured"]};
 
 function promiseRow(promise) {
   const [colour, word] = kPromiseStates[promise.state];
@@ -18,12 +18,12 @@ function showPromises({promises, store}) {
   const list = (some) => el("ul", {class: "causes"}, some.map(promiseRow)), idle = promises.filter(isIdle);
   byId("promised").hidden = !store.ok;
   draw("promises", list(promises.filter((promise) => !isIdle(promise))),
-    idle.length > 0 && el("details", {}, el("summary", {class: "quiet"}, `${idle.length} more that nobody has asked for`), list(idle)));
+    idle.length > 0 && el("details", {}, el("summary", {class: "quiet"}, `${idle.length} more that are not configured`), list(idle)));
 }
 
 function showWaysIn({ways_in, store}) {
-  const leads = ({program, leads_to}) => program === "direct" ? "frees the clients of this host" :
-    leads_to === null ? "has not told where it leads" : `leads to ${leads_to.join(", ") || "nobody"}`;
+  const leads = ({program, leads_to}) => program === "direct" ? "clients on this host connect directly" :
+    leads_to === null ? "has not reported its target" : `routes to ${leads_to.join(", ") || "no server"}`;
   byId("ways-in").hidden = ways_in.length === 0 && !store.ok;
   byId("no-way-in").hidden = ways_in.length > 0;
   draw("way-list", ways_in.map((way) => el("li", {}, el("code", {}, [way.host, way.port].filter(Boolean).join(":")),
@@ -31,17 +31,17 @@ function showWaysIn({ways_in, store}) {
 }
 
 function archiveOf(archiver) {
-  if (!archiver) return "The primary has not told of its archive.";
+  if (!archiver) return "The primary has not reported its archiver's state.";
   if (!archiver.on) return "WAL is not archived.";
   const last = archiver.last_archived_at ? ["The last file was archived at ", moment(archiver.last_archived_at), "."] : "This primary has archived no file yet.";
-  return [archiver.fails && el("strong", {}, "Archiving fails. "), last];
+  return [archiver.fails && el("strong", {}, "Archiving is failing. "), last];
 }
 
 function showBackups({archiver, promises, store}) {
   byId("backups").hidden = !store.ok;
   const {state, text, notes} = promises.find((promise) => promise.name === "restore");
-  const stretch = state === "not asked for" ? ["Matriarch takes no backups. To begin: ", el("code", {}, "matriarch backup setup")] : asSentence(text ?? state);
-  draw("backup-lines", el("p", {}, stretch), notes.map((note) => el("p", {}, asSentence(`backups: ${note}`))), el("p", {}, archiveOf(archiver)));
+  const stretch = state === "not asked for" ? ["Matriarch takes no backups. To set them up: ", el("code", {}, "matriarch backup setup")] : asSentence(text ?? state);
+  draw("backup-lines", el("p", {}, stretch), notes.map((note) => el("p", {}, asSentence(note))), el("p", {}, archiveOf(archiver)));
 }
 
 function showConsumers({consumers}) {
@@ -67,7 +67,7 @@ const position = (bytes) => `${Math.floor(bytes / 2 ** 32).toString(16)}/${(byte
 
 export function showTimelines(history) {
   const row = ([timeline, end, , at, leader]) => el("tr", {}, [timeline, position(end), at ? moment(at) : "unknown", leader ?? "unknown"].map((cell) => el("td", {}, cell)));
-  draw("history", history.length === 0 ? el("p", {class: "quiet"}, "The first timeline: there was no failover yet.") : el("div", {class: "wide"}, el("table", {},
+  draw("history", history.length === 0 ? el("p", {class: "quiet"}, "The cluster is on its first timeline: there has been no failover yet.") : el("div", {class: "wide"}, el("table", {},
     el("thead", {}, el("tr", {}, ["Timeline", "Ended at", "When", "New primary"].map((name) => el("th", {scope: "col"}, name)))),
     el("tbody", {}, history.toReversed().map(row)))));
 }

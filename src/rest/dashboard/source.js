@@ -1,7 +1,7 @@
 // Talks to the node that this page came from.
 let login = null;
 
-// The node itself has said no.
+// The node itself has rejected the request.
 export class Refused extends Error {
   constructor(status, text, needsRole = false) {
     super(text || `the node answered ${status}`);
@@ -10,7 +10,7 @@ export class Refused extends Error {
   }
 }
 
-// A proxy says so when it has lost the node's answer.
+// A proxy returns these statuses when it has lost the node's response.
 const kOfGateways = [502, 504];
 
 async function call(path, options, seconds) {
@@ -37,7 +37,7 @@ export async function command(words, typed) {
   }
 }
 
-// What `matriarch top --json` prints. A login that was typed is kept if it opens the texts of the queries.
+// What `matriarch top --json` prints. A login that was typed is kept if it gives access to the query texts.
 export async function readTop(typed) {
   const top = await call("/matriarch/top", {headers: headersOf(typed ?? login)}, 20);
   if (typed && showsQueries(top)) login = typed;
@@ -46,20 +46,20 @@ export async function readTop(typed) {
 
 export const showsQueries = (top) => top.members.some((member) => member.activity?.shows_queries);
 
-// A report may take long because of other members. This file comes at once for as long as the node is there.
+// A report may take long because of other members. This file is served at once as long as the node is up.
 export async function isThere(seconds) {
   const asked = fetch("/dashboard/icon.svg", {credentials: "omit", cache: "no-store", signal: AbortSignal.timeout(seconds * 1000)});
   return asked.then((response) => response.ok, () => false);
 }
 
-// Something happened here: look at once instead of at the next beat. The browser connects again by itself.
+// Polls at once when this node reports an event, instead of at the next interval. The browser reconnects automatically.
 export async function onEvent(look) {
   const known = await read("/matriarch/events?last=1").catch(() => []);
   const events = new EventSource(`/matriarch/events?follow&after=${known.at(-1)?.id ?? 0}`);
   for (const kind of ["promoted", "demoted", "postgres_died", "copied", "protected", "unprotected", "config_changed", "api_request"]) events.addEventListener(kind, look);
 }
 
-// Another member's page shows the same cluster. Whether it is there can be asked without reading what it says.
+// Another member's page shows the same cluster. A no-cors request shows that the member is up, without reading its response.
 export async function moveOn(apis) {
   for (const api of apis.filter((url) => URL.canParse(url))) {
     const place = new URL("/dashboard", api);

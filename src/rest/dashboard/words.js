@@ -11,7 +11,7 @@ export function bytes(count) {
 
 export const duration = (seconds) => seconds < 120 ? `${seconds} s` : seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 
-// The one form of a moment, as in the commands' sentences: "2030-03-04 10:52:27 UTC".
+// The one time format, as in the commands' output: "2030-03-04 10:52:27 UTC".
 export const timeText = (at) => `${new Date(at).toISOString().slice(0, 19).replace("T", " ")} UTC`;
 
 export const moment = (iso) => Number.isNaN(Date.parse(iso)) ? iso : el("time", {datetime: iso, title: `Your time: ${new Date(iso).toLocaleString()}`}, timeText(iso));
