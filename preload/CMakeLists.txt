@@ -1,4 +1,4 @@
-# A library for each PostgreSQL whose headers scripts/fetch-headers has unpacked, beside the program.
+# Builds the module, next to the program, for each PostgreSQL whose headers scripts/fetch-headers has unpacked.
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   set(architecture arm64)
 else()
@@ -6,7 +6,7 @@ else()
 endif()
 file(GLOB headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/build/headers-${architecture}/*/postgres.h)
 
-# It runs in PostgreSQL, which has no sanitizer's runtime.
+# The module runs in PostgreSQL, which has no sanitizer runtime.
 set_directory_properties(PROPERTIES COMPILE_OPTIONS "" LINK_OPTIONS "")
 
 function(matriarch_server_module target headers)

@@ -1,4 +1,4 @@
-# For a PostgreSQL that the packaged libraries do not fit: make PG_CONFIG=/path/to/pg_config install
+# For a PostgreSQL for which no packaged module fits: make PG_CONFIG=/path/to/pg_config install
 MODULE_big = matriarch_commits
 OBJS = matriarch_commits.o buffer_list.o doubt.o pool_guard.o
 PGFILEDESC = "matriarch_commits - holds back what synchronous standbys have not confirmed"

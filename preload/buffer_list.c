@@ -32,8 +32,8 @@ static int compare_tags(const void* left, const void* right) {
   return order != 0 ? order : (one->blockNum > other->blockNum) - (one->blockNum < other->blockNum);
 }
 
-// No buffer is locked. A tag that changes meanwhile may name a block that does not exist, which a standby passes over.
-// Only the fork must be valid, because it is an index into the names of forks.
+// No buffer is locked. A tag that changes meanwhile may name a block that does not exist, which a standby skips. Only
+// the fork number must be valid, because it is an index into the fork names.
 static size_t collect_tags(BufferTag* tags) {
   size_t count = 0;
 
@@ -46,7 +46,7 @@ static size_t collect_tags(BufferTag* tags) {
   return count;
 }
 
-// The line of the file that `tag` is in. Returns the first tag of the next file.
+// Appends the line for the file that `tag` is in. Returns the first tag of the next file.
 static const BufferTag* append_file(StringInfo text, const BufferTag* tag, const BufferTag* end) {
   const BufferTag* const first = tag;
   const BlockNumber segment = tag->blockNum / RELSEG_SIZE;

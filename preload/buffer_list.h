@@ -1,5 +1,5 @@
-// What matriarch_commits.c calls of buffer_list.c.
+// The functions of buffer_list.c that matriarch_commits.c calls.
 #pragma once
 
-// Once, when the library is loaded.
+// Called once, when the module is loaded.
 void define_buffer_list(void);

@@ -1,4 +1,4 @@
-// A primary takes no new sessions of applications while they could read rows there that the cluster does not keep.
+// A primary refuses new application sessions while they could read rows that a failover would lose.
 #include "postgres.h"
 
 #include <time.h>
@@ -22,9 +22,9 @@
 static ClientAuthentication_hook_type next_authentication;
 static char note_of_agent[MAXPGPATH];
 
-// A driver that knows all hosts would find a replaced primary writable, read old rows there, and wait in its first
-// commit. The note is "null", or the end of the lease in milliseconds of CLOCK_BOOTTIME: so that of a dead agent runs
-// out.
+// A driver with a multi-host connection string would find a replaced primary writable, read stale rows there, and block
+// in its first commit. The agent's file contains "null", or the end of the lease in milliseconds of CLOCK_BOOTTIME, so
+// the file of a dead agent expires.
 static bool may_be_replaced(void) {
   FILE* const note = fopen(note_of_agent, "re");
   char text[24] = "";
@@ -37,8 +37,8 @@ static bool may_be_replaced(void) {
   return strtoll(text, NULL, 10) > (long long)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-// Only shared memory hides a commit that waits for a standby, so crash recovery makes it visible. A failover would
-// take it back until the synchronous standbys have the recovered WAL. The agent judges a promotion itself.
+// Only shared memory hides a commit that waits for a standby, so crash recovery makes that commit visible. A failover
+// would lose it until the synchronous standbys have the recovered WAL. The case of a promotion is left to the agent.
 static bool shows_unreplicated_commits(void) {
   enum { kLongestWaitSeconds = 15 };  // in strict mode, synchronous_standby_names stays set without any standby
   TimeLineID recovered_timeline = 0;
@@ -57,8 +57,8 @@ static bool is_superuser(const Port* port) {
   return superuser_arg(get_role_oid(port->user_name, true));
 }
 
-// Standbys that come back end the doubt, and the agent and operators are superusers. After this SQLSTATE, libpq from
-// version 14 on tries its next host.
+// Standbys are admitted, because their return ends the doubt. So are superusers, which the agent and operators are.
+// After this SQLSTATE, libpq from version 14 on tries its next host.
 static void after_authentication(Port* port, int status) {
   if (next_authentication != NULL) next_authentication(port, status);
   if (status != STATUS_OK || (am_walsender && !am_db_walsender) || RecoveryInProgress()) return;

@@ -1,5 +1,5 @@
-// What matriarch_commits.c calls of doubt.c.
+// The functions of doubt.c that matriarch_commits.c calls.
 #pragma once
 
-// Once, when the library is loaded.
+// Called once, when the module is loaded.
 void refuse_logins_in_doubt(void);

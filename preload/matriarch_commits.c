@@ -1,4 +1,5 @@
-// Keeps what the synchronous standbys have not confirmed from clients, logical consumers and publishers. See README.md.
+// Withholds from clients, logical consumers and publishers whatever the synchronous standbys have not acknowledged. See
+// README.md.
 #include "buffer_list.h"
 #include "postgres.h"
 
@@ -65,7 +66,7 @@ static ProcessUtility_hook_type next_process_utility;
 static void before_commit_record(void) {
   if (!SyncRepRequested()) return;
   block_cancels();
-  CHECK_FOR_INTERRUPTS();  // a cancel that came before rolls the transaction back
+  CHECK_FOR_INTERRUPTS();  // an earlier cancel rolls the transaction back
 }
 
 static void on_transaction_event(XactEvent event, void* arg) {
@@ -76,12 +77,14 @@ static void on_transaction_event(XactEvent event, void* arg) {
     before_commit_record();
   } else if (cancels_are_blocked && (is_done || event == XACT_EVENT_ABORT)) {
     unblock_cancels();
-    // The cancel came too late, and its error would deny the commit. But a procedure that goes on is still cancelled.
+    // The cancel came too late, and its error would suggest that the commit had failed. A procedure that continues
+    // after the commit is still cancelled.
     if (is_done && ActivePortal == NULL) QueryCancelPending = false;
   }
 }
 
-// These two wait before any transaction event. The end of their own transaction unblocks; in a block they are refused.
+// COMMIT PREPARED and ROLLBACK PREPARED wait before any transaction event. The end of their own transaction unblocks
+// cancels. Inside a transaction block, PostgreSQL refuses them.
 static bool finishes_prepared_transaction(const Node* statement, ProcessUtilityContext context) {
   const TransactionStmt* command = IsA(statement, TransactionStmt) ? castNode(TransactionStmt, statement) : NULL;
 
@@ -104,15 +107,15 @@ static void on_utility(PlannedStmt* plan, const char* text,
                        context, parameters, environment, receiver, completion);
 }
 
-// ---- strangers -----------------------------------------------------------------------------------------------------
+// ---- unmanaged WAL receivers ---------------------------------------------------------------------------------------
 
-// synchronous_standby_names goes by application_name alone. So a sender that bears a member's name, and has not
-// connected as a member, is given another. That happens before SyncRepInitConfig() looks: when its stream begins, and
-// in each reload.
+// synchronous_standby_names matches on application_name alone. So a WAL sender that has a member's name, but has not
+// connected as a member, is renamed. That happens before SyncRepInitConfig() reads the name: when the stream begins,
+// and at each reload.
 
 static bool is_member = false;
 static char* members = NULL;
-static char name_of_stranger[NAMEDATALEN];  // its own; empty until it streams
+static char name_of_stranger[NAMEDATALEN];  // its original name; empty until it streams
 
 static bool is_among(const char* name, const char* list) {
   for (;;) {
@@ -144,7 +147,7 @@ static void before_stream(void) {
 static const PQcommMethods* next_methods;
 static PQcommMethods methods;
 
-// A standby does not know who is synchronous.
+// A standby does not know which standbys are synchronous.
 static bool decodes_on_primary(void) {
   return MyReplicationSlot != NULL && SlotIsLogical(MyReplicationSlot) && !RecoveryInProgress();
 }
@@ -154,8 +157,8 @@ static void set_synchronous_commit(int level) {
   assign_synchronous_commit(level, NULL);
 }
 
-// Waits as a commit does, until the standbys have all WAL that is flushed here: decoding reads no other. Returns its
-// end.
+// Waits as a commit does, until the standbys have all WAL that is flushed here, since decoding reads no other WAL.
+// Returns the end of that WAL.
 static XLogRecPtr wait_for_standbys(void) {
   static XLogRecPtr confirmed = InvalidXLogRecPtr;
 #if PG_VERSION_NUM >= 150000
@@ -166,7 +169,8 @@ static XLogRecPtr wait_for_standbys(void) {
   const int level = synchronous_commit;
   bool was_cancelled = false;
 
-  if (flushed <= confirmed) return confirmed;  // or the latch below would have an idle sender send keep-alives for ever
+  // otherwise SetLatch() below would make an idle sender send keep-alives forever
+  if (flushed <= confirmed) return confirmed;
   block_cancels();
   was_cancelled = QueryCancelPending;
   QueryCancelPending = false;
@@ -179,7 +183,7 @@ static XLogRecPtr wait_for_standbys(void) {
   unblock_cancels();
   if (ProcDiePending)
     ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN),
-                    errmsg("terminating logical replication, which was waiting for synchronous replication")));
+                    errmsg("terminating logical replication while waiting for synchronous replication")));
   SetLatch(MyLatch);  // the wait may have used up a wake-up that was meant for our caller
   confirmed = flushed;
   return confirmed;
@@ -189,7 +193,7 @@ static void end_this_sender(void) {
   kill(MyProcPid, SIGTERM);
 }
 
-// A sender that waits notices neither a stop nor that its consumer has left, and keeps the slot.
+// A waiting sender notices neither a shutdown nor that its consumer has disconnected, and would keep the slot.
 static XLogRecPtr wait_within_sender_timeout(void) {
   static TimeoutId timeout = MAX_TIMEOUTS;
   XLogRecPtr confirmed = InvalidXLogRecPtr;
@@ -201,8 +205,8 @@ static XLogRecPtr wait_within_sender_timeout(void) {
   return confirmed;
 }
 
-// A WAL sender puts changes and keep-alives this way. Both come of the record that begins at sentPtr, or of earlier
-// ones, and a consumer goes on from the position in either.
+// A WAL sender sends changes and keep-alives through this function. Both result from the record that begins at sentPtr,
+// or from earlier ones, and a consumer resumes from the position in either message.
 static void put_when_confirmed(char type, const char* message, size_t length) {
   static XLogRecPtr whole_records_end = InvalidXLogRecPtr;  // on the standbys
 
@@ -211,7 +215,8 @@ static void put_when_confirmed(char type, const char* message, size_t length) {
       MyWalSnd->sync_standby_priority == 0) {
     const XLogRecPtr confirmed = wait_within_sender_timeout();
 
-    // A flush ends with a record or with a page. In the second case only a record that has been decoded is whole.
+    // A flush ends at a record boundary or at a page boundary. In the second case, only a record that has been decoded
+    // is known to be complete.
     if (confirmed % XLOG_BLCKSZ != 0)
       whole_records_end = confirmed;
     else if (type == 'd' && message[0] == 'w')  // CopyDone has no body
@@ -222,24 +227,25 @@ static void put_when_confirmed(char type, const char* message, size_t length) {
 
 static int put_answer(char type, const char* message, size_t length) {
   if (type == 'W' && am_walsender) before_stream();
-  // The row that answers CREATE_REPLICATION_SLOT. Its snapshot goes by the WAL, and so shows commits that still wait.
+  // The row that answers CREATE_REPLICATION_SLOT. Its snapshot is built from WAL, and so shows commits that still wait.
   if (type == 'D' && am_walsender && decodes_on_primary()) (void)wait_within_sender_timeout();
   return next_methods->putmessage(type, message, length);
 }
 
-// A WAL sender takes SQL too.
+// A WAL sender can also run SQL, and is not streaming then.
 static bool streams(void) {
   return am_walsender && MyWalSnd->state != WALSNDSTATE_STARTUP;
 }
 
-// pg_logical_slot_get_changes() and its like have no hook. But they reset all caches after they have fixed how far they
-// will read, and before they read or consume anything (logicalfuncs.c).
+// pg_logical_slot_get_changes() and similar functions have no hook. But they reset all caches after they have fixed how
+// far they will read, and before they read or consume anything (logicalfuncs.c).
 static void on_cache_reset(Datum arg, Oid relation) {
   static char filler;
 
   if (relation != InvalidOid || !decodes_on_primary() || streams()) return;
   if (wait_for_standbys() % XLOG_BLCKSZ != 0) return;
-  // They finish the record in which that flush has ended. One of our own lies behind it.
+  // The flush ended at a page boundary, and decoding will read the rest of the record there. Write a record after that
+  // one, and wait for it.
   XLogBeginInsert();
   XLogRegisterData(&filler, sizeof filler);
   XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
@@ -250,21 +256,21 @@ static void on_cache_reset(Datum arg, Oid relation) {
 
 static walrcv_send_fn next_send;
 
-// A publisher never sends again what its subscriber has called flushed. One wait covers all that was applied by then.
+// A publisher never resends what its subscriber has reported as flushed. One wait covers all that was applied by then.
 static void confirm_when_standbys_have_it(WalReceiverConn* publisher, const char* message, int length) {
   static bool is_first = true;
 
 #if PG_VERSION_NUM < 140000
-  if (replorigin_session_origin == InvalidRepOriginId) is_first = false;  // it copies a table
+  if (replorigin_session_origin == InvalidRepOriginId) is_first = false;  // a table synchronization worker
 #endif
-  // This worker takes what the one before it has applied for flushed.
+  // This worker assumes that whatever its predecessor applied has been flushed, so flush it.
   if (is_first) (void)replorigin_session_get_progress(true);
   is_first = false;
   (void)wait_for_standbys();
   next_send(publisher, message, length);
 }
 
-// A worker loads the code that speaks to its publisher, and then begins a transaction before it connects.
+// A worker loads libpqwalreceiver, and then begins a transaction before it connects to its publisher.
 static void hold_back_confirmations(XactEvent event, void* arg) {
   if (next_send != NULL || WalReceiverFunctions == NULL || !IsLogicalWorker()) return;
   next_send = WalReceiverFunctions->walrcv_send;
@@ -279,23 +285,25 @@ void _PG_init(void) {
 
   if (!process_shared_preload_libraries_in_progress)
     ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-                    errmsg("matriarch_commits must be loaded by shared_preload_libraries")));
+                    errmsg("matriarch_commits must be loaded via \"shared_preload_libraries\"")));
   if (strcmp(GetConfigOption("debug_assertions", false, false), "on") == 0)
     ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-                    errmsg("matriarch_commits does not fit a server with assertions, which let no two processes wait "
-                           "for the same WAL position")));
+                    errmsg("matriarch_commits cannot be used with an assertion-enabled server, where two processes may "
+                           "not wait for the same WAL position")));
   DefineCustomBoolVariable("matriarch.commits_protected", "Shows that matriarch_commits is loaded.", NULL, &is_loaded,
                            true, PGC_INTERNAL, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
-  DefineCustomBoolVariable("matriarch.subscriptions_protected", "Shows that this matriarch_commits covers them.", NULL,
-                           &protects_subscriptions, true, PGC_INTERNAL, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
-  DefineCustomBoolVariable("matriarch.member", "Set by the members of the cluster when they connect to stream.", NULL,
+  DefineCustomBoolVariable("matriarch.subscriptions_protected", "Shows that matriarch_commits protects subscriptions.",
+                           NULL, &protects_subscriptions, true, PGC_INTERNAL, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
+  DefineCustomBoolVariable("matriarch.member", "Set by cluster members on their replication connections.", NULL,
                            &is_member, false, PGC_BACKEND, GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL, NULL);
-  DefineCustomStringVariable("matriarch.members", "The names that only a member may stream under.", NULL, &members, "",
-                             PGC_SIGHUP, GUC_NOT_IN_SAMPLE, NULL, name_stranger, NULL);
+  DefineCustomStringVariable("matriarch.members",
+                             "Lists the application names that only cluster members may use for replication.", NULL,
+                             &members, "", PGC_SIGHUP, GUC_NOT_IN_SAMPLE, NULL, name_stranger, NULL);
   define_pool_guard();
   define_buffer_list();
   refuse_logins_in_doubt();
-  // Added on the command line, we leave the list again: it would differ from the files at each reload, and be copied.
+  // The agent adds this module on the command line, and it is removed from the list again here. Otherwise the setting
+  // would differ from the configuration files at each reload, and would be copied.
   if (site_libraries != NULL) SetConfigOption("shared_preload_libraries", site_libraries, PGC_POSTMASTER, PGC_S_ARGV);
 
   RegisterXactCallback(on_transaction_event, NULL);

@@ -1,5 +1,5 @@
-// In a pool of transactions, refuses state that would outlive its transaction. The pool resets the session after each,
-// so a client would go on without its role, search path or lock, and not know it. See README.md.
+// In a transaction pool, refuses session state that would outlive its transaction. The pool resets the session after
+// each transaction, so a client would silently continue without its role, search path or lock. See README.md.
 #include "postgres.h"
 
 #include "pool_guard.h"
@@ -26,23 +26,25 @@
 #include "utils/memutils.h"
 #include "utils/timeout.h"
 
-// The settings that the pool itself gives back to each client, between commas. NULL: this session is in no such pool.
-// It is kept apart from the setting that brings it, which the pool's reset would empty.
+// The settings that the pool itself restores for each client, separated by commas. NULL: this session is not in a
+// transaction pool. This is a copy of matriarch.transaction_pool, because the pool's reset would empty that setting.
 static const char* kept_by_pool = NULL;
 static bool may_have_set = false;  // in this transaction
 static bool is_resetting = false, is_copying = false;
 static bool has_begun = false;  // the client has opened a transaction block
-static bool is_held = false;    // from a COPY that has failed until the next reset
+static bool is_held = false;    // from a failed COPY until the next reset
 enum { kBetweenLooksMs = 5000 };
 static TimeoutId next_look = MAX_TIMEOUTS;
-static uint64 received_at_end = 0, received_at_look = 0;  // of the last transaction; by end_if_held
+// bytes, at the last transaction end and the last end_if_held()
+static uint64 received_at_end = 0, received_at_look = 0;
 static object_access_hook_type next_object_access;
 
 static void refuse(const char* what, const char* instead) {
-  ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-                  errmsg("%s would be lost after this transaction, in a transaction pool: use the session pool", what),
-                  errhint("%s`matriarch dsn --via pgbouncer --pool session` prints the address of the session pool.",
-                          instead)));
+  ereport(ERROR,
+          (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+           errmsg("%s would not outlast this transaction in a transaction pool: use the session pool", what),
+           errhint("%sRun \"matriarch dsn --via pgbouncer --pool session\" to get the address of the session pool.",
+                   instead)));
 }
 
 // ---- settings ------------------------------------------------------------------------------------------------------
@@ -57,7 +59,7 @@ static bool is_listed(const char* name, const char* list) {
   }
 }
 
-// The first three end with their transaction. Without the last a client gets other notices, and the same results.
+// The first three end with their transaction. Losing the last changes a client's notices, but not its results.
 static bool is_harmless(const char* name) {
   return is_listed(name, "transaction_isolation,transaction_read_only,transaction_deferrable,client_min_messages");
 }
@@ -77,7 +79,7 @@ static bool is_same_text(const char* one, const char* other) {
                                                           offsetof(struct config##type, gen)))
 #endif
 
-// `masked`: the value that SET has given it before a SET LOCAL; NULL: the present one counts.
+// `masked`: the value that SET assigned before a SET LOCAL. If it is NULL, the current value is compared.
 static bool is_as_after_reset(const struct config_generic* setting, const union config_var_val* masked) {
 #define VALUE_AS(type) (masked != NULL ? masked->type##val : *TYPED_PART(setting, _##type)->variable)
 #define RESET_AS(type) (TYPED_PART(setting, _##type)->reset_val)
@@ -85,7 +87,7 @@ static bool is_as_after_reset(const struct config_generic* setting, const union 
     case PGC_BOOL:
       return VALUE_AS(bool) == RESET_AS(bool);
     case PGC_INT:
-      // Drivers ask for 2 or 3, and all above 0 mean the shortest exact form.
+      // Drivers ask for 2 or 3, and all values above 0 select the shortest exact form.
       if (strcmp(setting->name, "extra_float_digits") == 0 && RESET_AS(int) > 0) return VALUE_AS(int) > 0;
       return VALUE_AS(int) == RESET_AS(int);
     case PGC_REAL:
@@ -103,7 +105,7 @@ static bool outlives_commit(const struct config_generic* setting) {
   const GucStack* change = setting->stack;
 
   if (change == NULL || (change->state != GUC_SET && change->state != GUC_SET_LOCAL)) return false;
-  // The pool learns only of those that the server reports.
+  // The pool learns only of the settings that the server reports.
   if (is_harmless(setting->name) || ((setting->flags & GUC_REPORT) != 0 && is_listed(setting->name, kept_by_pool)))
     return false;
   return !is_as_after_reset(setting, change->state == GUC_SET_LOCAL ? &change->masked.val : NULL);
@@ -120,7 +122,7 @@ static void refuse_lasting_settings(void) {
 
   for (int i = 0; i < count; ++i) {
     if (outlives_commit(settings[i]))
-      refuse(psprintf("the setting \"%s\"", settings[i]->name), "SET LOCAL and ALTER ROLE ... SET work here. ");
+      refuse(psprintf("the setting \"%s\"", settings[i]->name), "Use SET LOCAL or ALTER ROLE ... SET instead. ");
   }
 }
 
@@ -145,23 +147,23 @@ static void refuse_temporary_objects(void) {
   has_any = HeapTupleIsValid(systable_getnext(scan));
   systable_endscan(scan);
   table_close(dependencies, AccessShareLock);
-  if (has_any) refuse("a temporary table or other temporary object", "ON COMMIT DROP works here. ");
+  if (has_any) refuse("a temporary table or other temporary object", "Use ON COMMIT DROP instead. ");
 }
 
 // ---- hooks ---------------------------------------------------------------------------------------------------------
 
-// 0: it is not known, as for a Unix socket.
+// 0: unknown, as for a Unix socket.
 static uint64 bytes_received(void) {
-  uint64 info[17] = {0};  // the kernel's tcp_info up to tcpi_bytes_received, which that of the C library may lack
+  uint64 info[17] = {0};  // the kernel's tcp_info up to tcpi_bytes_received, which the C library's struct may lack
   socklen_t size = sizeof info;
 
   if (MyProcPort == NULL || getsockopt(MyProcPort->sock, IPPROTO_TCP, TCP_INFO, info, &size) != 0) return 0;
   return info[16];
 }
 
-// After a COPY that fails, PgBouncer leaves its client a connection for as long as that stays, and the pool runs dry.
-// It is the one of the COPY, or the next one that gets the rest of the data, and answers nothing to it.
-// idle_session_timeout does not help: that data stops its timer.
+// After a failed COPY, PgBouncer leaves a server connection assigned to the client until the client disconnects, which
+// exhausts the pool. That is either the connection of the COPY, or the next one, which receives the rest of the data
+// and does not reply. idle_session_timeout does not help, because that data stops its timer.
 static void end_if_held(void) {
   const uint64 received = bytes_received();
   const bool stays_held = (is_held || received != received_at_end) && received == received_at_look;
@@ -178,7 +180,7 @@ static void watch_held_connection(void) {
   if (!get_timeout_active(next_look)) enable_timeout_after(next_look, kBetweenLooksMs);  // an error ends all timers
 }
 
-// The state at the commit is judged, and not the statements before it. So whatever a transaction takes back is allowed.
+// The state at the commit is checked, not the statements before it. So any change that a transaction undoes is allowed.
 static void on_pooled_transaction(XactEvent event, void* arg) {
   if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE) {
     if (may_have_set) refuse_lasting_settings();
@@ -193,17 +195,17 @@ static void on_pooled_transaction(XactEvent event, void* arg) {
   watch_held_connection();
 }
 
-// By number, for the names of these constants differ between versions (pg_proc.dat).
+// Function OIDs, because the names of these constants differ between versions (pg_proc.dat).
 enum { kSetSeed = 1599, kSetConfig = 2078, kFirstLockByOneKey = 2880, kFirstLockByTwoKeys = 2886, kKindsOfLock = 4 };
 
 static void on_object_access(ObjectAccessType access, Oid catalog, Oid object, int part, void* arg) {
   if (next_object_access != NULL) next_object_access(access, catalog, object, part, arg);
   if (access != OAT_FUNCTION_EXECUTE) return;
-  if (object == kSetConfig || object >= FirstNormalObjectId) may_have_set = true;  // extensions set some themselves
-  if (object == kSetSeed) refuse("the seed of random()", "");  // no reset takes it from the next client
-  // Not even a rollback would release it.
+  if (object == kSetConfig || object >= FirstNormalObjectId) may_have_set = true;  // extensions change settings too
+  if (object == kSetSeed) refuse("the seed of random()", "");  // no reset clears it for the next client
+  // Not even a rollback would release a session-level lock.
   if (object - kFirstLockByOneKey < kKindsOfLock || object - kFirstLockByTwoKeys < kKindsOfLock)
-    refuse("a session's advisory lock", "pg_advisory_xact_lock() works here. ");
+    refuse("a session-level advisory lock", "Use pg_advisory_xact_lock() instead. ");
 }
 
 // Before 1.21, PgBouncer can take a connection away in the middle of a pipeline, with the BEGIN and what has followed.
@@ -214,15 +216,15 @@ static void refuse_commit_without_begin(const TransactionStmt* command, CommandD
 
   if (kind == TRANS_STMT_COMMIT && destination == DestNone && !has_begun)
     ereport(ERROR, (errcode(ERRCODE_NO_ACTIVE_SQL_TRANSACTION),
-                    errmsg("there is no transaction to commit: the transaction pool may have lost its beginning")));
+                    errmsg("there is no transaction to commit: the transaction pool may have lost its BEGIN")));
   if (kind == TRANS_STMT_BEGIN || kind == TRANS_STMT_START) has_begun = true;
   if (kind == TRANS_STMT_COMMIT || kind == TRANS_STMT_ROLLBACK || kind == TRANS_STMT_PREPARE)
     has_begun = has_begun && command->chain;
 }
 
-// Each makes up for a fault of PgBouncer.
+// Each of these works around a fault of PgBouncer.
 static void watch_over_pool(const Node* statement, CommandDest destination) {
-  // It takes no notice of a reset that has failed, and would give the session to the next client.
+  // PgBouncer ignores a failed reset, and would give the session to the next client.
   if (IsA(statement, DiscardStmt) && castNode(DiscardStmt, statement)->target == DISCARD_ALL)
     ExitOnAnyError = is_resetting = true;
   if (IsA(statement, TransactionStmt)) refuse_commit_without_begin(castNode(TransactionStmt, statement), destination);
@@ -236,9 +238,9 @@ void guard_pooled_statement(const Node* statement, CommandDest destination) {
   if (IsA(statement, VariableSetStmt) && !castNode(VariableSetStmt, statement)->is_local) may_have_set = true;
   if (IsA(statement, ListenStmt)) refuse("LISTEN", "");
   if (IsA(statement, LoadStmt)) refuse("LOAD", "");
-  if (IsA(statement, PrepareStmt)) refuse("a statement of PREPARE", "");
+  if (IsA(statement, PrepareStmt)) refuse("a statement created by PREPARE", "");
   if (IsA(statement, DeclareCursorStmt) && (castNode(DeclareCursorStmt, statement)->options & CURSOR_OPT_HOLD) != 0)
-    refuse("a cursor WITH HOLD", "A cursor inside a transaction works here. ");
+    refuse("a cursor WITH HOLD", "Use a cursor inside a transaction instead. ");
 }
 
 static void enter_pool(const char* kept, void* extra) {
@@ -246,16 +248,17 @@ static void enter_pool(const char* kept, void* extra) {
   kept_by_pool = MemoryContextStrdup(TopMemoryContext, kept);
   next_object_access = object_access_hook;
   object_access_hook = on_object_access;
-  RegisterXactCallback(on_pooled_transaction, NULL);  // the last comes first, so nothing has begun to wait
+  RegisterXactCallback(on_pooled_transaction, NULL);  // the last one registered runs first, so no commit wait has begun
 }
 
 void define_pool_guard(void) {
   static bool has_guard = true;
   static char* kept = NULL;
 
-  DefineCustomBoolVariable("matriarch.pools_guarded", "Shows that this matriarch_commits guards transaction pools.",
-                           NULL, &has_guard, true, PGC_INTERNAL, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
-  DefineCustomStringVariable("matriarch.transaction_pool", "Set by a transaction pool, to the settings that it keeps.",
+  DefineCustomBoolVariable("matriarch.pools_guarded", "Shows that matriarch_commits guards transaction pools.", NULL,
+                           &has_guard, true, PGC_INTERNAL, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
+  DefineCustomStringVariable("matriarch.transaction_pool",
+                             "Set by a transaction pool to the list of settings that it restores for each client.",
                              NULL, &kept, "", PGC_USERSET, GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, enter_pool,
                              NULL);
 }

@@ -1,10 +1,10 @@
-// What matriarch_commits.c calls of pool_guard.c.
+// The functions of pool_guard.c that matriarch_commits.c calls.
 #pragma once
 
 #include "nodes/nodes.h"
 #include "tcop/dest.h"
 
-// Once, when the library is loaded.
+// Called once, when the module is loaded.
 void define_pool_guard(void);
-// Before each utility statement. Raises an error for one whose effect a transaction pool would lose.
+// Called before each utility statement. Raises an error for a statement whose effect a transaction pool would lose.
 void guard_pooled_statement(const Node* statement, CommandDest destination);

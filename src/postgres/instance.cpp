@@ -113,7 +113,7 @@ asio::awaitable<Outcome> restart_server(Shared site, std::optional<model::Millis
 }
 
 asio::awaitable<Outcome> discard(Shared site, std::string why) {
-  if (site->is_running()) co_return failure("PostgreSQL is running: its data is not removed");
+  if (site->is_running()) co_return failure("cannot remove the data directory while PostgreSQL is running");
   site->warn(fmt::format("removing the data directory {}: {}", site->data_directory(), why));
   auto remove = [path = site->data_directory()]() -> FileResult {
     auto removed = remove_data(path);
@@ -132,7 +132,7 @@ asio::awaitable<Outcome> discard(Shared site, std::string why) {
 }
 
 asio::awaitable<Outcome> set_aside(Shared site, std::string suffix) {
-  if (site->is_running()) co_return failure("PostgreSQL is running: its data is not moved");
+  if (site->is_running()) co_return failure("cannot move the data directory while PostgreSQL is running");
   auto move = [path = site->data_directory(), suffix] { return rename_data(path, suffix); };
   const auto moved = co_await on_file_thread(site->files, std::move(move));
   co_await look_at_directory(*site);

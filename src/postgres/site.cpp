@@ -96,7 +96,7 @@ asio::awaitable<Outcome> read_control_data(Site& site) {
   });
   if (control) co_return Outcome();
   if (!outcome) co_return failure(outcome.error());
-  co_return failure(fmt::format("pg_controldata {}", outcome->success() ? "gave no answer that can be read" : outcome->describe()));
+  co_return failure(fmt::format("pg_controldata {}", outcome->success() ? "printed output that could not be parsed" : outcome->describe()));
 }
 
 }  // namespace matriarch::postgres

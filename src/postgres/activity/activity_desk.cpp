@@ -11,17 +11,17 @@
 namespace matriarch::postgres {
 namespace {
 
-constexpr const char* kHasNoSessions = "PostgreSQL does not run";
+constexpr const char* kHasNoSessions = "PostgreSQL is not running";
 
 std::string could_not_ask(const QueryError& error) {
-  return "could not ask PostgreSQL: " + causes_in(error.what);
+  return "could not query PostgreSQL: " + causes_in(error.what);
 }
 
 }  // namespace
 
 asio::awaitable<model::Result<model::Activity>> ActivityDesk::look() {
   const auto turn = co_await turn_.take(local_->tool_deadline());
-  if (!turn) co_return std::unexpected("PostgreSQL has not answered the last question yet");
+  if (!turn) co_return std::unexpected("PostgreSQL has not answered the previous query yet");
   if (!has_passed(last_holds_until_)) co_return last_;
   const Deadline began = std::chrono::steady_clock::now();
   last_ = co_await look_anew();
@@ -51,12 +51,14 @@ asio::awaitable<model::Result<std::string, ActivityDesk::NotEnded>> ActivityDesk
   const auto seen = co_await read_sessions(*local_, Sessions::kAll);
   if (!seen) co_return not_ended(kHasFailed, could_not_ask(seen.error()));
   const auto found = std::ranges::find(seen->all, id, [](const auto& one) { return one.second.id(); });
-  if (found == seen->all.end()) co_return not_ended(kIsOver, "that transaction is over, so nobody was ended");
+  if (found == seen->all.end())
+    co_return not_ended(kIsOver, "that transaction has already ended, so no session was terminated");
   const model::SessionActivity& session = found->second;
   const std::string who = model::described(session);
-  if (!session.may_be_ended()) co_return not_ended(kIsRefused, who + ", is not ended: " + step_against(session).action);
+  if (!session.may_be_ended())
+    co_return not_ended(kIsRefused, who + ", was not terminated: " + step_against(session).action);
 
-  // The signal is repeated: a session that cannot send its last words to its client needs a second one.
+  // The signal is repeated: a session that blocks while sending its final error to its client needs a second one.
   const std::string sql = "SET LOCAL lock_timeout = 50; " + statement_that_ends({&session, 1});
   const Deadline deadline = deadline_in(model::kSessionEndsWithin);
   model::Backoff backoff(model::Milliseconds(10), model::Milliseconds(200));
@@ -65,10 +67,10 @@ asio::awaitable<model::Result<std::string, ActivityDesk::NotEnded>> ActivityDesk
     last_holds_until_ = {};
     if (!told) co_return not_ended(kHasFailed, could_not_ask(told.error()));
     if (told->empty() && was_told) co_return who;
-    if (told->empty()) co_return not_ended(kIsOver, "that transaction has just finished, so nobody was ended");
+    if (told->empty()) co_return not_ended(kIsOver, "that transaction has just ended, so no session was terminated");
     co_await sleep_for(backoff.after_failure());
   }
-  co_return not_ended(kHasFailed, who + ", was told to end, and is still there");
+  co_return not_ended(kHasFailed, who + ", was signalled to terminate, but is still running");
 }
 
 }  // namespace matriarch::postgres

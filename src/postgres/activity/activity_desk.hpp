@@ -1,4 +1,5 @@
-// Answers an operator's questions about the local server's sessions, and ends one on request. It does nothing unasked.
+// Answers an operator's requests about the local server's sessions, and terminates a session on request. It does
+// nothing unasked.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -11,14 +12,14 @@
 
 namespace matriarch::postgres {
 
-// On the executor of the instance. Its coroutines must not be cancelled: that would close the agent's session, and a
-// full server gives it no other.
+// Runs on the executor of the instance. Its coroutines must not be cancelled: that would close the agent's session, and
+// a server with no free connections would not allow a new one.
 class ActivityDesk {
  public:
   explicit ActivityDesk(const Instance& instance) : local_(instance.local_) {}
 
-  // With the texts of queries. However many ask, most of the session's time is left to the health checks: they get the
-  // last answer again.
+  // Includes the texts of queries. Frequent callers get the previous answer again, so that most of the session's time
+  // is left to the health checks.
   asio::awaitable<model::Result<model::Activity>> look();
 
   struct NotEnded {
@@ -26,7 +27,7 @@ class ActivityDesk {
     Why why;
     std::string says;
   };
-  // Ends the session of this id, and waits until it is gone. Returns whose it was, without its query.
+  // Terminates the session with this id, and waits until it is gone. Returns its description, without its query.
   asio::awaitable<model::Result<std::string, NotEnded>> end(std::string id);
 
  private:

@@ -29,7 +29,7 @@ bool has_lasted(std::int64_t seconds, model::Milliseconds patience) {
   return patience.count() > 0 && std::chrono::seconds(seconds) >= patience;
 }
 
-// Of the applications: the oldest first.
+// The applications' transactions, oldest first.
 std::vector<SessionActivity> transactions_in(const SeenSessions& seen, bool (*counts)(const SessionActivity&)) {
   std::vector<SessionActivity> found;
   for (const auto& [key, session] : seen.all) {
@@ -70,14 +70,14 @@ void count_clients(const SeenSessions& seen, model::Activity& activity) {
   activity.clients = at_most(kMostClientGroups, std::move(activity.clients));
 }
 
-// Behind an idle root it is of no account how long each has waited: clients with a timeout come and go.
+// Behind an idle root, the individual wait times do not matter: clients with a timeout come and go.
 bool stops_work(const model::LockQueue& queue, model::Milliseconds patience) {
   const SessionActivity& root = queue.sessions.front();
   const std::int64_t idle_for = root.idles_in_transaction() ? root.state_seconds : 0;
   return queue.waiting >= kShortestQueue && has_lasted(std::max(queue.longest_wait_seconds, idle_for), patience);
 }
 
-// Anybody may read a finding, so only its text for an admin says whose session it is.
+// Anybody may read a finding, so only its text for an admin identifies the session.
 ProbeFinding finding_about(SessionActivity session, const model::NextStep& step,
                            const std::function<std::string(const std::string& who)>& says) {
   const model::AdminText for_admin{says(model::described(session)), step};
@@ -102,7 +102,7 @@ model::Activity activity_of(const SeenSessions& seen, model::ConnectionUse limit
   return activity;
 }
 
-// Who waits is in a transaction, so no wait is older than the oldest of those.
+// A waiting session is in a transaction, so no wait is older than the oldest transaction.
 bool may_have_findings(const model::ServerLoad& load, SessionPatience patience) {
   return has_lasted(load.oldest_transaction_seconds, patience.old_transaction) ||
          (load.waiting_for_locks >= kShortestQueue && has_lasted(load.oldest_transaction_seconds, patience.lock_queue));
@@ -110,7 +110,7 @@ bool may_have_findings(const model::ServerLoad& load, SessionPatience patience) 
 
 Probed judge_sessions(SeenSessions seen, SessionPatience patience) {
   Probed probed;
-  // Applications wait for these on purpose, as for the turn to lead, and for as long as they like.
+  // Applications wait for advisory locks on purpose, as in a leader election, and for as long as they like.
   for (auto& [key, session] : seen.all) {
     if (!session.lock || session.lock->type != "advisory") continue;
     session.lock.reset();
@@ -119,12 +119,12 @@ Probed judge_sessions(SeenSessions seen, SessionPatience patience) {
   auto queues = lock_queues_in(seen);
   std::erase_if(queues, [&](const model::LockQueue& queue) { return !stops_work(queue, patience.lock_queue); });
   for (const model::LockQueue& queue : at_most(kMostFindingsOfSessions, std::move(queues))) {
-    const std::string more = queue.roots > 1 ? fmt::format(", and behind {} more", queue.roots - 1) : "";
+    const std::string more = queue.roots > 1 ? fmt::format(" and {} more", queue.roots - 1) : "";
     probed.findings["lock_queue"].push_back(finding_about(queue.sessions.front(), queue.next, [&](const auto& who) {
-      return fmt::format("has {} sessions that wait for locks behind {}{}", queue.waiting, who, more);
+      return fmt::format("has {} sessions waiting for locks, blocked by {}{}", queue.waiting, who, more);
     }));
   }
-  // The first copy of an import takes hours, and nobody should be advised to end it.
+  // The initial copy of an import takes hours, and nobody should be advised to terminate it.
   const auto holds_back_vacuum = [](const SessionActivity& session) {
     return session.holds_back_vacuum && !session.application.starts_with(kOfImports);
   };
@@ -132,7 +132,7 @@ Probed judge_sessions(SeenSessions seen, SessionPatience patience) {
     const std::int64_t age = holder.transaction_seconds.value_or(0);
     if (!has_lasted(age, patience.old_transaction)) break;
     probed.findings["old_transaction"].push_back(finding_about(holder, step_against(holder), [&](const auto& who) {
-      return fmt::format("has a transaction of {} that holds back vacuum: {}",
+      return fmt::format("has a transaction that has been open for {} and holds back vacuum: {}",
                          model::duration_text(std::chrono::seconds(age)), who);
     }));
   }

@@ -27,14 +27,14 @@ std::string literal_of_bytes(std::string_view bytes) {
   return fmt::format("{}'{}'", text.size() == bytes.size() ? "" : "E", text);
 }
 
-// CREATE INDEX, ALTER TABLE and their like. While one of them waits, all that come later wait behind it.
+// CREATE INDEX, ALTER TABLE and similar statements. While one of them waits, all later sessions wait behind it.
 bool waits_to_lock_out_others(const SessionActivity& session) {
   constexpr std::array<std::string_view, 4> kStrongModes{"ShareLock", "ShareRowExclusiveLock", "ExclusiveLock",
                                                          "AccessExclusiveLock"};
   return session.lock && session.lock->type == "relation" && std::ranges::contains(kStrongModes, session.lock->mode);
 }
 
-// Who is in the way of whom, among sessions that are connected by their waits.
+// Which session blocks which, among sessions that are connected by their waits.
 class WaitTree {
  public:
   WaitTree(const SeenSessions& seen, const std::map<SessionKey, SessionKeys>& waiters, SessionKeys members)
@@ -47,7 +47,7 @@ class WaitTree {
     for (const SessionKey root : order_) depths_[root] = 0;
     std::size_t next = 0;
     grow(waiters, next);
-    // The same for one that is only a part of this queue.
+    // Nor has a deadlock that is only a part of this queue.
     for (const SessionKey member : members) {
       if (!depths_.try_emplace(member, 1).second) continue;
       children_[order_.front()].push_back(order_.emplace_back(member));
@@ -62,7 +62,7 @@ class WaitTree {
       queue.waiting += seen_.blockers.contains(key) ? 1 : 0;
       if (lock) queue.longest_wait_seconds = std::max(queue.longest_wait_seconds, lock->seconds);
     }
-    // All roots stand together, since one statement often waits for several of them.
+    // All roots are listed together, since one statement often waits for several of them.
     SessionKeys below;
     for (std::size_t i = 0; i < roots_; ++i) {
       if (i < kMostSiblings) queue.sessions.push_back({session_of(order_[i]), 0});
@@ -74,7 +74,7 @@ class WaitTree {
   }
 
  private:
-  // One that has come between the look at the sessions and that at the locks is known by its pid alone.
+  // A session that began between the query of the sessions and that of the locks is known only by its pid.
   SessionActivity session_of(SessionKey key) const {
     const auto found = seen_.all.find(key);
     return found != seen_.all.end() ? found->second : SessionActivity{.pid = static_cast<int>(std::max(key, 0L))};
@@ -86,7 +86,7 @@ class WaitTree {
     return found->second.lock ? found->second.lock->seconds : found->second.transaction_seconds.value_or(0);
   }
 
-  // Breadth first: each comes to stand below the blocker that is nearest to a root.
+  // Breadth first: each session is placed below the blocker that is nearest to a root.
   void grow(const std::map<SessionKey, SessionKeys>& waiters, std::size_t& next) {
     for (; next < order_.size(); ++next) {
       const SessionKey blocker = order_[next];
@@ -98,7 +98,7 @@ class WaitTree {
     }
   }
 
-  // Those that hold up others come first.
+  // Sessions that block others come first.
   void list(SessionKeys siblings, std::vector<model::QueuedSession>& into) const {  // NOLINT(misc-no-recursion)
     std::ranges::stable_sort(siblings, std::greater(),
                              [&](SessionKey key) { return std::pair(children_.contains(key), age_of(key)); });
@@ -110,7 +110,7 @@ class WaitTree {
     }
   }
 
-  // Empty if one of them may not be ended, or if they are too many to be given up at a glance.
+  // Empty if one of the sessions may not be ended, or if there are too many to review at a glance.
   std::vector<SessionActivity> to_end_at(int depth) const {
     std::vector<SessionActivity> sessions;
     for (const SessionKey key : order_) {
@@ -120,8 +120,8 @@ class WaitTree {
     return sessions;
   }
 
-  // An idle root loses least by its end. One that works, such as a dump, has lost nothing if the statement that makes
-  // the others wait is ended instead.
+  // Terminating an idle root loses the least. An active root, such as a dump, loses nothing if the statement that makes
+  // the others wait is terminated instead.
   void advise(model::LockQueue& queue) const {
     const auto end = [&](const std::vector<SessionActivity>& sessions, std::string remark) {
       queue.next = model::NextStep::sql(statement_that_ends(sessions), std::move(remark)).on_member();
@@ -132,10 +132,11 @@ class WaitTree {
     const bool first_hold_up_the_rest =
         !first.empty() && std::ssize(first) < queue.waiting && std::ranges::all_of(first, waits_to_lock_out_others);
     if (!roots_idle && first_hold_up_the_rest) {
-      end(first, fmt::format("it ends session {}, behind whose wait the others stand; repeat that statement later",
-                             first.front().pid));
+      end(first,
+          fmt::format("terminates session {}, which the other sessions are queued behind; repeat its statement later",
+                      first.front().pid));
     } else if (!roots.empty()) {
-      end(roots, "it rolls back what that transaction has done");
+      end(roots, "rolls back that transaction");
     } else {
       const SessionActivity oldest = session_of(order_.front());
       queue.next = step_against(oldest);
@@ -193,19 +194,19 @@ std::string statement_that_ends(std::span<const SessionActivity> sessions) {
 model::NextStep step_against(const SessionActivity& holder) {
   using model::NextStep;
   if (holder.may_be_ended())
-    return NextStep::sql(statement_that_ends({&holder, 1}), "it rolls back what that transaction has done").on_member();
-  // No script may decide this: the other parts of the transaction may have committed.
+    return NextStep::sql(statement_that_ends({&holder, 1}), "rolls back that transaction").on_member();
+  // No script may decide this: the other parts of the distributed transaction may have committed.
   if (holder.kind == SessionActivity::Kind::kPrepared) {
     return NextStep{"ROLLBACK PREPARED " + literal_of_bytes(holder.name),
-                    fmt::format("in the database {}; or COMMIT PREPARED, if its coordinator has decided so",
+                    fmt::format("in database {}; or COMMIT PREPARED, if the transaction manager decided to commit",
                                 model::on_one_line(holder.database))}
         .on_member();
   }
   if (holder.awaits_standby())
-    return {"mend the synchronous standby", "do not cancel that commit: its client would take it for confirmed"};
+    return {"fix the synchronous standby", "do not cancel that commit: its client would be told that it succeeded"};
   if (holder.name == "startup")
-    return {"end the transaction that has locked that table on the primary", "the standby only replays its lock"};
-  return {"wait for it, or end the sessions that wait", "`{matriarch} top` shows them"};
+    return {"end the transaction that has locked that table on the primary", "the standby only replays that lock"};
+  return {"wait for it to finish, or terminate the waiting sessions", "`{matriarch} top` shows them"};
 }
 
 }  // namespace matriarch::postgres

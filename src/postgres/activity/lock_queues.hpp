@@ -1,4 +1,4 @@
-// Who blocks whom, and what frees them. Pure.
+// Which sessions block which, and how to unblock them. Pure.
 #pragma once
 
 #include <cstdint>
@@ -11,21 +11,22 @@
 
 namespace matriarch::postgres {
 
-// A pid; for a prepared transaction, its transaction id with a minus.
+// A pid; for a prepared transaction, its negated transaction id.
 using SessionKey = std::int64_t;
 
-// One look at a server. Its texts are raw bytes, in the encodings of their databases.
+// One sample of a server's sessions. Its texts are raw bytes, in the encodings of their databases.
 struct SeenSessions {
   std::map<SessionKey, model::SessionActivity> all;
-  std::map<SessionKey, std::vector<SessionKey>> blockers;  // of each that has a `lock`
+  std::map<SessionKey, std::vector<SessionKey>> blockers;  // for each session that has a `lock`
 };
 
-// Every waiting session is in exactly one of them. The one with the most comes first.
+// Every waiting session is in exactly one queue. The queue with the most waiting sessions comes first.
 std::vector<model::LockQueue> lock_queues_in(const SeenSessions& seen);
 
-// Has a row for each of these that it signals. It passes over whoever has begun another transaction since he was seen,
-// or waits for a synchronous standby by now. It never cancels: a cancelled wait for a standby reports COMMIT.
-// REQUIRES: each may be ended.
+// The statement returns a row for each session that it signals. It skips a session that has begun another transaction
+// since the sample, or that now waits for a synchronous standby. It never cancels, because a cancelled wait for a
+// standby reports COMMIT.
+// REQUIRES: each session may be ended.
 std::string statement_that_ends(std::span<const model::SessionActivity> sessions);
 
 // What an operator does about a holder of locks or of a snapshot.

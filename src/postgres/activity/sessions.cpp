@@ -32,8 +32,8 @@ enum class SessionColumn {
   kQuery,
 };
 
-// A query is cut as bytes, for it has the encoding of its own database. No vacuum waits for the snapshot of another
-// VACUUM, nor for one on a standby that sends no feedback.
+// A query is truncated by bytes, because it has the encoding of its own database. Vacuum is not held back by the
+// snapshot of another VACUUM, nor by one on a standby without hot_standby_feedback.
 constexpr std::string_view kSessionsQuery = R"({briefly}
 SELECT pid::bigint, CASE backend_type WHEN 'client backend' THEN 'client' END, NULLIF(backend_type, 'client backend'),
     to_char(COALESCE(xact_start, backend_start), 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"'), usename, datname, application_name,
@@ -50,13 +50,14 @@ UNION ALL SELECT -transaction::text::bigint, 'prepared', gid, to_char(prepared, 
     floor(extract(epoch FROM now() - prepared)), true, NULL
   FROM pg_prepared_xacts)";
 
-// A row for each wait: pid, type, mode, seconds, and the keys of its blockers. A parallel worker's counts as its
+// A row for each wait: pid, type, mode, seconds, and the keys of its blockers. A parallel worker's wait counts as its
 // leader's.
 //
 // pg_blocking_pids() stops the lock manager for a time that grows with the square of the queue. So it is called only
-// for the first of those who want the same lock in the same mode: whoever blocks him blocks them all. It tells of a
-// prepared transaction only by a 0. That is found by its locks, and the table "Conflicting Lock Modes" of the manual.
-// It does not know the startup process, which alone asks for the strongest lock on a standby.
+// for the first of the sessions that want the same lock in the same mode: whatever blocks that one blocks them all. It
+// reports a prepared transaction only as a 0, so that transaction is found by its locks, and by "Conflicting Lock
+// Modes" in PostgreSQL's manual. It also does not know the startup process, which alone requests the strongest lock on
+// a standby.
 constexpr std::string_view kWaitsQuery = R"({briefly}
 WITH locks AS MATERIALIZED (
   SELECT pid, granted, locktype, mode, virtualtransaction, transactionid, {since} AS since,
@@ -88,7 +89,7 @@ constexpr std::string_view kLockTag =
 constexpr std::string_view kWaitStart = "waitstart",
                            kQueryStart = "(SELECT query_start FROM pg_stat_get_activity(COALESCE(l.pid, 0)))";
 
-// What began after this statement is not younger than nothing.
+// A transaction that started after this query would get a negative age: clamp it to zero.
 std::int64_t seconds_in(const std::optional<std::string>& cell) {
   return std::max(to_number<std::int64_t>(cell.value_or("")).value_or(0), 0L);
 }
@@ -122,7 +123,7 @@ void note_wait(const Row& row, SeenSessions& seen) {
   for (const std::string_view word : split(keys, ' ')) {
     if (const auto key = to_number<SessionKey>(word); key && key != waiter) blockers.push_back(*key);
   }
-  // It has come, or has got its lock, between two of the looks.
+  // The session began, or got its lock, between two of the queries.
   if (!seen.all.contains(waiter) || blockers.empty()) return;
   seen.all.at(waiter).lock = {row.at(1).value_or(""), row.at(2).value_or(""), seconds_in(row.at(3))};
   seen.blockers[waiter] = std::move(blockers);
@@ -130,8 +131,8 @@ void note_wait(const Row& row, SeenSessions& seen) {
 
 }  // namespace
 
-// The sessions come first. If a blocker begins another transaction between the two looks, the advice then names the one
-// that is over, and ends nothing.
+// The sessions are read first. If a blocker begins another transaction between the two queries, the advice then names
+// the transaction that is over, and terminates nothing.
 asio::awaitable<QueryResult<SeenSessions>> read_sessions(LocalServer& local, Sessions which) {
   std::string sql = fmt::format(fmt::runtime(kSessionsQuery), fmt::arg("briefly", kBriefly),
                                 fmt::arg("all", which == Sessions::kAll));

@@ -1,4 +1,4 @@
-// Reads a server's sessions and their locks. It uses the agent's own session, so it works when the server is full.
+// Reads a server's sessions and their locks. It uses the agent's own session, so it works when no connection is free.
 #pragma once
 
 #include "postgres/activity/lock_queues.hpp"
@@ -12,10 +12,10 @@ enum class Sessions {
   kAll,
 };
 
-// Locks are looked at only if somebody waits for one. A caller that is cancelled costs the agent its session.
+// Locks are read only if a session waits for one. Cancelling the caller closes the agent's session.
 asio::awaitable<QueryResult<SeenSessions>> read_sessions(LocalServer& local, Sessions which);
 
-// Its `limit` and `reserved`.
+// Sets only `limit` and `reserved`.
 asio::awaitable<QueryResult<model::ConnectionUse>> read_connection_limits(LocalServer& local);
 
 }  // namespace matriarch::postgres

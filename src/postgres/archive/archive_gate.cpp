@@ -33,10 +33,10 @@ namespace {
 
 using model::Milliseconds;
 
-// ---- the skip file --------------------------------------------------------------------------------------------------
+// ---- the skip file -------------------------------------------------------------------------------------------------
 //
-// While this file exists, restore_command finds nothing (formats/interruptible.hpp). An empty one is temporary, and
-// goes with the agent that made it. One that contains a reason is lasting: it stays until it is emptied.
+// While this file exists, restore_command finds nothing (formats/interruptible.hpp). An empty file is temporary, and is
+// removed when the agent that created it exits. A file that contains a reason is lasting: it stays until it is emptied.
 
 std::string skip_file_in(const std::string& data_directory) {
   return fmt::format("{}/{}", data_directory, kSkipArchiveFile);
@@ -95,7 +95,7 @@ asio::awaitable<void> urge_on(LocalServer& local) {
     interrupt_cleanup(local);
     if (const auto startup = ServerProcess::startup_of(local.postmaster.process->pid)) {
       if (startup->interrupt(RecoveryCommand::kRestore))
-        local.info("ended restore_command: the archive is not waited for now");
+        local.info("interrupted restore_command, to avoid waiting for the archive");
       startup->wake();
       const bool streams = local.board.now().replication_state == model::ReplicationState::kStreaming;
       if (startup->segment() > furthest && !streams) gate.skips_until = deadline_in(model::kReconnectFor);
@@ -140,7 +140,7 @@ asio::awaitable<void> search_timelines(std::shared_ptr<LocalServer> local, Deadl
   gate.changed.notify_all();
 }
 
-// Waits for the search as long as each answer comes quickly. With a slower archive, what was found so far has to do.
+// Waits for the search as long as each answer comes quickly. With a slower archive, the result so far is used.
 asio::awaitable<void> await_search(LocalServer& local, Deadline at_least_until) {
   constexpr Milliseconds kForOneAnswer{150};
   ArchiveGate& gate = local.archive_gate;
@@ -154,8 +154,8 @@ asio::awaitable<void> await_search(LocalServer& local, Deadline at_least_until) 
 // ---- the site's own timelines --------------------------------------------------------------------------------------
 
 constexpr std::string_view kWhyShutOut =
-    "the archive of this site is not read for now: its files may have the same names as the other site's. If both "
-    "share it, set standby_cluster.restore_command; see /usr/share/doc/matriarch/disaster-recovery.md\n";
+    "this site's archive is not being read, because its files may have the same names as the other site's. If both "
+    "sites share the archive, set standby_cluster.restore_command; see /usr/share/doc/matriarch/disaster-recovery.md\n";
 
 model::Timeline timeline_of_data(const LocalServer& local) {
   const auto& node = local.board.now();
@@ -164,8 +164,8 @@ model::Timeline timeline_of_data(const LocalServer& local) {
   return running.known() || !node.control ? running : position_from(*node.control).timeline;
 }
 
-// The timeline on which replay begins; 0: not known. After a rewind pg_control has the source's checkpoint, and replay
-// begins where backup_label says. So what was read from pg_control before that start tells nothing of the running
+// The timeline on which replay begins; 0: unknown. After a rewind, pg_control has the source's checkpoint, but replay
+// begins where backup_label says. So what was read from pg_control before that start says nothing about the running
 // server either.
 model::Timeline timeline_of_checkpoint(const LocalServer& local) {
   const auto& control = local.board.now().control;
@@ -190,7 +190,7 @@ asio::awaitable<Outcome> settle_lasting_skip(LocalServer& local, IsShutOut is_sh
   local.archive_gate.is_shut_out = change->after;
   if (change->before == change->after) co_return Outcome();
   if (!restore_command_of(local).empty())
-    local.info(change->after ? std::string(trim(kWhyShutOut)) : std::string("the archive of this site is read again"));
+    local.info(change->after ? std::string(trim(kWhyShutOut)) : std::string("this site's archive is being read again"));
   co_await set_skip_file(local, local.archive_gate.is_skipping && is_to_skip(local));
   co_return Outcome();
 }
@@ -204,12 +204,12 @@ asio::awaitable<void> review_and_warn(std::shared_ptr<LocalServer> local) {
 // ---- WAL -----------------------------------------------------------------------------------------------------------
 
 std::string silence_of(Milliseconds patience) {
-  return fmt::format("it did not answer within {} s", patience.count() / 1000);
+  return fmt::format("the archive did not respond within {} s", patience.count() / 1000);
 }
 
 void give_up_archive(LocalServer& local, model::Lsn at, const std::string& why) {
   local.warn(fmt::format(
-      "the promotion goes on without the archive, because {}: commits that it may have after {} are lost", why, at));
+      "continuing the promotion without the archive, because {}: any archived commits after {} are lost", why, at));
   local.journal.event("archive_given_up", {{"reason", why}, {"lsn", model::format_lsn(at)}});
 }
 
@@ -251,7 +251,7 @@ asio::awaitable<void> allow_archive(std::shared_ptr<LocalServer> local) {
 }
 
 void leave_archive_allowed(LocalServer& local) {
-  // Should it fail, the next agent removes the file.
+  // If this fails, the next agent removes the file.
   if (local.archive_gate.is_skipping)
     local.files.post([path = local.data_directory()] { (void)remove_skip_file(path); });
 }
@@ -286,7 +286,7 @@ void interrupt_cleanup(LocalServer& local) {
   const auto checkpointer =
       local.is_running() ? ServerProcess::checkpointer_of(local.postmaster.process->pid) : std::nullopt;
   if (checkpointer && checkpointer->interrupt(RecoveryCommand::kCleanup))
-    local.info("ended archive_cleanup_command: the archive is not waited for now");
+    local.info("interrupted archive_cleanup_command, to avoid waiting for the archive");
 }
 
 void look_for_timelines(const std::shared_ptr<LocalServer>& local, Milliseconds unless_within) {
@@ -303,16 +303,17 @@ asio::awaitable<void> consult_archive(std::shared_ptr<LocalServer> local, model:
   look_for_timelines(local, Milliseconds(500));
   bool is_to_be_read = false;
   if (local->archive_gate.is_shut_out && model::other_site_in(local->settings->dynamic.document).exists())
-    local->info("the archive of this site has nothing of the other one, and is not read");
+    local->info("not reading this site's archive, because it has no WAL from the other site");
   else if (reading.patience.count() > 0 && local->archive_gate.is_shut_out)
-    give_up_archive(*local, local->board.now().lsn, "its files may be of another timeline with the same number");
+    give_up_archive(*local, local->board.now().lsn,
+                    "the archive's files may belong to another timeline with the same number");
   else if (reading.patience.count() > 0)
     is_to_be_read = co_await archive_is_ahead(*local, reading.patience);
   if (!is_to_be_read) {
     skip_archive(local);
     co_return co_await await_search(*local, Deadline());
   }
-  local->info("the archive may have WAL that is missing here: the promotion reads it first");
+  local->info("the archive may have WAL that this standby lacks: replaying it before the promotion");
   co_await allow_archive(local);
   local->archive_gate.reading = {.patience = reading.patience,
                                  .until = reading.limit ? deadline_in(*reading.limit) : kNever};
@@ -321,14 +322,14 @@ asio::awaitable<void> consult_archive(std::shared_ptr<LocalServer> local, model:
 void pace_archive(const std::shared_ptr<LocalServer>& local, model::Lsn replayed) {
   auto& reading = local->archive_gate.reading;
   if (!reading || !local->is_running()) return skip_archive(local);
-  // Only the time in one call counts: replay also stands still for readers, and for long records.
+  // Only the time spent in one call counts, because replay also pauses for queries, and for long records.
   const auto startup = ServerProcess::startup_of(local->postmaster.process->pid);
   const auto shell = startup ? startup->awaited(RecoveryCommand::kRestore) : std::nullopt;
   if (!shell) return;
   if (shell->pid != std::exchange(reading->shell, shell->pid)) reading->answer_by = deadline_in(reading->patience);
   if (!has_passed(std::min(reading->until, reading->answer_by))) return;
   give_up_archive(*local, replayed,
-                  has_passed(reading->until) ? "reading it takes too long" : silence_of(reading->patience));
+                  has_passed(reading->until) ? "reading the archive took too long" : silence_of(reading->patience));
   reading.reset();
 }
 

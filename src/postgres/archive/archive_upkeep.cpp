@@ -23,12 +23,12 @@ using model::Lsn;
 using model::Milliseconds;
 
 constexpr Milliseconds kForOneQuestion{60'000};
-constexpr int kRefusals = 3;  // then it is no passing failure
+constexpr int kRefusals = 3;  // after so many, the failure is not transient
 
 // ---- what the server says ------------------------------------------------------------------------------------------
 
 struct Archiver {
-  std::string command;  // empty: it has an archive_library, or nothing yet
+  std::string command;  // empty: it uses archive_library, or nothing is set yet
   bool is_failing = false;
   std::uint64_t most_kept = 0;  // bytes of WAL that are kept for it
   std::size_t most_slots = 0;
@@ -78,8 +78,9 @@ asio::awaitable<Presence> presence_of(LocalServer& local, const Archiver& archiv
   co_return is_wal_file(file) && answer.size != archiver.wal.segment_size ? Presence::kCutOff : Presence::kThere;
 }
 
-// Without a restore_command, a file that the archive has already cannot be told from a command that fails. So repeated
-// refusals are taken to mean that the file is there. Leftovers aside, files are sent only while the archiver works.
+// Without a restore_command, a file that is already archived cannot be told from a failing command. So repeated
+// refusals are taken to mean that the file is there. Except for leftovers, files are sent only while the archiver
+// works.
 bool counts_as_duplicate(const LocalServer& local, const OwedFile& file) {
   return restore_command_of(local).empty() && file.refusals >= kRefusals;
 }
@@ -87,18 +88,19 @@ bool counts_as_duplicate(const LocalServer& local, const OwedFile& file) {
 asio::awaitable<bool> send_file(LocalServer& local, ArchiveDebt& debt, const Archiver& archiver, OwedFile& file) {
   const auto sent = co_await send_to_archive(local, archiver.command, file.name);
   if (sent) {
-    local.info(fmt::format("archived {}, which an earlier primary had left", file.name));
+    local.info(fmt::format("archived {}, which an earlier primary had not archived", file.name));
     co_return true;
   }
   ++file.refusals;
   debt.failure = sent.error().what;
   if (!counts_as_duplicate(local, file)) co_return false;
-  local.warn(debt.failure + "; taking it for archived already, which a restore_command would let us check");
+  local.warn(debt.failure +
+             "; assuming that the file is already archived (set restore_command so that this can be checked)");
   co_return true;
 }
 
-// Sends or marks one file; true if it is owed no more. The archive is asked first whether it has the file, since
-// archive_command may overwrite a true history file with a stand-in.
+// Sends or marks one file. True if the file can leave the backlog. The archive is first asked whether it has the file,
+// since archive_command might overwrite a real history file with a stand-in.
 asio::awaitable<bool> settle_file(LocalServer& local, ArchiveDebt& debt, const Archiver& archiver, OwedFile& file) {
   const bool is_archivers_job =
       archiver.command.empty() || (serves_only_ready_files(archiver.command) && !file.is_leftover);
@@ -109,14 +111,14 @@ asio::awaitable<bool> settle_file(LocalServer& local, ArchiveDebt& debt, const A
   if (presence != Presence::kThere) {
     if (!file.is_leftover && (!archiver.works() || archiver.wal.ready.contains(file.name))) co_return false;
     if (presence == Presence::kUnknown && !is_wal_file(file.name) && ++file.refusals <= kRefusals) co_return false;
-    // Libraries and pgBackRest accept a file that they have, so these cannot block the archiver.
+    // Archive libraries and pgBackRest accept a file that they already have, so it cannot block the archiver.
     if (is_archivers_job) {
       co_await mark_file(local, file.name, ArchiveStatus::kReady);
       co_return debt.as_primary_of.known();
     }
     const bool is_sent = co_await send_file(local, debt, archiver, file);
     if (!is_sent && presence == Presence::kCutOff)
-      debt.failure = fmt::format("the archive has only a part of {}: remove it there", file.name);
+      debt.failure = fmt::format("the archived copy of {} is incomplete: remove it from the archive", file.name);
     if (!is_sent) co_return false;
   }
   co_await mark_file(local, file.name, ArchiveStatus::kDone);
@@ -124,7 +126,7 @@ asio::awaitable<bool> settle_file(LocalServer& local, ArchiveDebt& debt, const A
 }
 
 // Waits until the archiver of a new primary has sent the history file of its timeline, which it does first. The
-// stand-ins are sent after it, and until they are there no restore finds that timeline.
+// stand-ins are sent after that file, and until they are archived no restore finds that timeline.
 asio::awaitable<void> await_own_history(LocalServer& local, Archiver& archiver) {
   const Deadline deadline = deadline_in(Milliseconds(10'000));
   const std::string name = history_file_name(archiver.wal.history.timeline);
@@ -143,7 +145,7 @@ asio::awaitable<void> await_own_history(LocalServer& local, Archiver& archiver) 
   }
 }
 
-// A file that is refused holds up no WAL behind it, but many in a row mean that the archive is away.
+// A refused file does not hold up later WAL, but many refusals in a row mean that the archive is unavailable.
 asio::awaitable<void> send_backlog(std::shared_ptr<LocalServer> local, std::shared_ptr<ArchiveDebt> debt,
                                    Archiver archiver) {
   constexpr std::size_t kMostLeft = 8;
@@ -180,8 +182,8 @@ Lsn kept_for_archive(const model::PostgresNode& node) {
   return slot == node.slots.end() ? Lsn{} : slot->restart_lsn;
 }
 
-// How far the archive was complete before this primary. The slot stands in if the store has lost that position. It is
-// capped at our end of WAL, since a primary that was lost may have archived more than we have.
+// How far the archive was complete before this primary. The slot is used if the store has lost that position. The
+// result is capped at our end of WAL, since a failed primary may have archived more than we have.
 Lsn archived_before_us(const model::PostgresNode& node, const model::Cluster& view) {
   const Lsn published = published_for_archive(view);
   return std::min(published.known() ? published : kept_for_archive(node), node.lsn);
@@ -223,22 +225,22 @@ void send_if_due(const std::shared_ptr<LocalServer>& local, const Archiver& arch
   asio::co_spawn(local->executor, send_backlog(local, local->archive_debt, archiver), asio::detached);
 }
 
-// ---- telling -------------------------------------------------------------------------------------------------------
+// ---- reporting -----------------------------------------------------------------------------------------------------
 
 std::string trouble_with_debt(const ArchiveDebt& debt, const Archiver& archiver) {
   constexpr Milliseconds kSendsWithin{30'000};
   const bool is_late = has_passed(debt.since + kSendsWithin);
   if (!debt.backlog.lost.empty() && (is_late || debt.vain_passes > 0)) {
     return fmt::format(
-        "the archive may lack WAL up to {}, which this node does not have: earlier backups cannot be restored past "
-        "that gap; take a new base backup",
+        "the archive may lack WAL up to {}, which this node does not have. Earlier backups cannot be recovered past "
+        "that gap: take a new base backup",
         debt.backlog.lost);
   }
   if (debt.as_primary_of.known() && archiver.is_failing && !archiver.wal.ready.empty()) {
-    return "cannot archive its WAL, which fills its disk; PostgreSQL's log has the error of archive_command";
+    return "cannot archive its WAL, which is filling its disk; see PostgreSQL's log for the error of archive_command";
   }
   if (!debt.as_primary_of.known() || debt.backlog.files.empty() || !is_late) return {};
-  return fmt::format("files of an earlier primary are not archived yet{}; see whether archive_command works",
+  return fmt::format("WAL files of an earlier primary are not archived yet{}; check that archive_command works",
                      debt.failure.empty() ? "" : " (" + debt.failure + ")");
 }
 
@@ -247,12 +249,12 @@ std::string trouble_with_restore_command(const LocalServer& local) {
   if (!status || !status->in_recovery || trim(status->restore_command).empty() ||
       is_interruptible(RecoveryCommand::kRestore, status->restore_command))
     return {};
-  return "a failover would wait for its restore_command; set that in postgresql.recovery_conf, with at most 800 "
+  return "a failover would have to wait for restore_command; define it in postgresql.recovery_conf, in at most 800 "
          "characters, and reload (before PostgreSQL 14: restart)";
 }
 
-// A server that was taken over runs with the configuration of Patroni, whose restore_command
-// cannot be interrupted. One reload gives it ours.
+// A server that was adopted from Patroni runs with Patroni's configuration, whose restore_command cannot be
+// interrupted. One reload installs ours.
 asio::awaitable<void> fit_gate(std::shared_ptr<LocalServer> local) {
   const bool lacks_it = !trouble_with_restore_command(*local).empty() && !local->settings->dynamic.pause;
   if (!lacks_it || std::exchange(local->archive_gate.was_fitted, true)) co_return;
@@ -278,9 +280,9 @@ struct Keeping {
   std::string trouble;
 };
 
-// Whether this standby no longer keeps all WAL that the archive lacks. A new copy lacks what the archive had not taken
-// yet when it was made, which under load may be much. That gap closes by itself, so it counts only once the archive
-// stands still.
+// Whether this standby no longer keeps all WAL that the archive lacks. A new base backup lacks the WAL that was not yet
+// archived when it was taken, which under load may be much. That gap normally closes, so it counts only once archiving
+// has stalled.
 bool has_let_go(const LocalServer& local, const Archiver& archiver, Lsn archived) {
   constexpr Milliseconds kStandstill{60'000};
   const auto& node = local.board.now();
@@ -297,9 +299,9 @@ Keeping keeping(const LocalServer& local, const Archiver& archiver, Lsn archived
     return {};
   // One more stays free for pg_basebackup.
   if (other_slots + 2 > archiver.most_slots)
-    return {.trouble = "has no replication slot left to keep WAL until it is archived; raise max_replication_slots"};
+    return {.trouble = "has no free replication slot to retain WAL until it is archived; raise max_replication_slots"};
   const auto& owed = local.archive_debt->backlog.files;
-  // The leader's position says nothing about WAL that may have gone another way.
+  // The primary's position says nothing about WAL that may have diverged.
   Keeping kept{.from = node.is_primary || !node.may_have_own_wal ? archived : Lsn{}};
   for (const OwedFile& file : owed) kept.from = std::min(*kept.from, file.position);
   // A primary keeps all later WAL for its archiver anyway. It gives up only files that a working archive refuses.
@@ -308,9 +310,8 @@ Keeping keeping(const LocalServer& local, const Archiver& archiver, Lsn archived
     kept.from = Lsn{node.lsn.value - archiver.most_kept};
   if (!node.is_primary && has_let_go(local, archiver, archived)) {
     kept.trouble = fmt::format(
-        "the archive is further behind than the WAL that this standby keeps for it (up to {} MB): a failover would "
-        "leave a "
-        "gap; mend archive_command on the primary",
+        "the archive lags by more WAL than this standby retains for it (up to {} MB), so a failover would leave a gap "
+        "in the archive; fix archive_command on the primary",
         archiver.most_kept >> 20);
   }
   return kept;
@@ -328,10 +329,11 @@ asio::awaitable<std::optional<Lsn>> keep_up_archive(std::shared_ptr<LocalServer>
     tell_of_archive(*local, {.is_off = true});
     co_return std::nullopt;
   }
-  // A promotion is known a moment before its timeline, without which nothing would seem to be owed.
+  // A promotion is known a moment before its timeline, and without the timeline the backlog would appear empty.
   const auto lacks_timeline = [](const model::PostgresNode& one) { return one.is_primary && !one.timeline.known(); };
-  if (lacks_timeline(local->board.now())) (void)co_await query_status(local, local->tool_deadline());  // seen below
-  const auto node = local->board.node();  // from before the files are listed: all WAL up to its position has its mark
+  if (lacks_timeline(local->board.now())) (void)co_await query_status(local, local->tool_deadline());  // checked below
+  // read before the files are listed, so all WAL up to its position has an archive status
+  const auto node = local->board.node();
   const auto as_it_is = kept_for_archive(*node).known() ? std::optional(Lsn{}) : std::nullopt;
   if (lacks_timeline(*node) || node->is_primary != view->is_led_by(local->settings->name) || view->is_unlocked())
     co_return as_it_is;
@@ -339,7 +341,7 @@ asio::awaitable<std::optional<Lsn>> keep_up_archive(std::shared_ptr<LocalServer>
   if (!local->is_running() || local->board.now().is_primary != node->is_primary) co_return as_it_is;
   if (!archiver) {
     model::ArchiveState state = node->archive;
-    state.trouble = "how far the archive is could not be found out: " + archiver.error();
+    state.trouble = "could not determine how far WAL has been archived: " + archiver.error();
     if (!local->postmaster.end_expected) tell_of_archive(*local, std::move(state));
     co_return as_it_is;
   }

@@ -1,8 +1,8 @@
-// An archive without gaps, whichever member leads (docs/wal-archiving.md).
+// Keeps the WAL archive free of gaps, whichever member is the primary (docs/wal-archiving.md).
 //
-// The leader finds out how far the archive is complete. Every member keeps its WAL from there on, and a new primary
-// sends what the old one had not. It calls archive_command itself: a file that is marked for the server's archiver
-// blocks it for good if the command refuses what is there already.
+// The primary finds out how far the archive is complete. Every member keeps its WAL from there on, and a new primary
+// archives what the old one had not. The agent calls archive_command itself: a file that is marked for the server's
+// archiver would block the archiver forever if the command refuses files that are already archived.
 #pragma once
 
 #include <optional>
@@ -12,9 +12,9 @@
 
 namespace matriarch::postgres {
 
-// Brings node().archive up to date, and sends what is owed in the background. Returns the position from which
-// model::kArchiveSlot is to keep WAL. 0: leave the slot where it is. Nothing: there is to be no such slot.
-// `other_slots`: how many slots this node needs beside that one.
+// Updates node().archive, and archives the backlog in the background. Returns the position from which
+// model::kArchiveSlot is to keep WAL. 0: leave the slot where it is. Nothing: the slot is not to exist. `other_slots`:
+// how many other slots this node needs.
 asio::awaitable<std::optional<model::Lsn>> keep_up_archive(std::shared_ptr<LocalServer> local,
                                                            std::shared_ptr<const model::Cluster> view,
                                                            std::size_t other_slots);

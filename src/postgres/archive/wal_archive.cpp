@@ -52,7 +52,7 @@ std::vector<std::string> ready_files(const std::string& data_directory) {
   return names;
 }
 
-// Whether a WAL file, such as "0000000A0000000100000003", ends before the leader left its timeline.
+// Whether a WAL file, such as "0000000A0000000100000003", ends before the primary left that timeline.
 bool is_common(const std::string& file, std::uint64_t size, const Remote& leader) {
   const model::Timeline timeline{static_cast<std::uint32_t>(std::stoul(file.substr(0, 8), nullptr, 16))};
   if (timeline >= leader.timeline) return false;
@@ -60,7 +60,7 @@ bool is_common(const std::string& file, std::uint64_t size, const Remote& leader
   return !left_at || file.substr(0, 24) < wal_file_name(timeline, *left_at, size);
 }
 
-// As the server runs it: in the data directory, with a path from there.
+// Runs the command as the server does: in the data directory, with a relative path.
 Command call_of(const LocalServer& local, const std::string& command, const std::string& file,
                 const std::string& here) {
   const std::map<char, std::string> values{{'p', "pg_wal/" + here}, {'f', file}, {'r', "000000010000000000000001"}};
@@ -77,8 +77,8 @@ asio::awaitable<Outcome> run_in_shell(LocalServer& local, Command request, std::
   co_return failure(fmt::format("{} {}", what, outcome ? outcome->describe() : outcome.error()));
 }
 
-// Whether the outcome leaves open that the file is there. Most commands use one exit code for "not there" and for their
-// failures. Codes above 125 are the shell's, or ssh's.
+// Whether the outcome leaves open that the file exists. Most commands use one exit code both for "not found" and for
+// their failures. Codes above 125 are the shell's, or ssh's.
 bool tells_nothing(const std::string& command, const CommandResult& outcome) {
   const int highest_for_absent = command.contains("pgbackrest") ? 1 : 125;
   return outcome.timed_out || outcome.status.by_signal || outcome.status.value > highest_for_absent;
@@ -108,7 +108,7 @@ asio::awaitable<void> archive_ready(LocalServer& local, std::string command, std
       std::erase_if(files, [&](const std::string& file) {
         std::error_code failed;
         const std::uintmax_t size = fs::file_size(path + "/pg_wal/" + file, failed);
-        if (failed || size == 0) return true;  // an empty one would be worth nothing
+        if (failed || size == 0) return true;  // an empty file is useless
         return !is_common(file, size, *leader) || (below && start_of_wal_file(file.substr(0, 24), size) >= *below);
       });
     }
@@ -145,13 +145,14 @@ asio::awaitable<void> archive_to_the_end(LocalServer& local) {
   co_await archive_ready(local, command, std::nullopt, std::nullopt);
   for (int attempt = 1; attempt <= kTries; ++attempt) {
     const bool archived = co_await archive_file(local, command, last);
-    if (archived) co_return local.info(fmt::format("archived {}, which has the shutdown checkpoint", last));
+    if (archived) co_return local.info(fmt::format("archived {}, which contains the shutdown checkpoint", last));
     if (attempt < kTries) co_await sleep_for(model::Milliseconds(1000));
   }
-  local.log(ports::Level::kError, fmt::format("{} with the shutdown checkpoint could not be archived: a site that "
-                                              "follows by the archive alone must get it before it is "
-                                              "promoted, or this one cannot follow it",
-                                              last));
+  local.log(
+      ports::Level::kError,
+      fmt::format("could not archive {}, which contains the shutdown checkpoint. A DR site that replicates only from "
+                  "the archive needs this file before it is promoted, or this site cannot become its standby",
+                  last));
 }
 
 bool serves_only_ready_files(const std::string& command) {
@@ -174,7 +175,7 @@ asio::awaitable<void> mark_file(LocalServer& local, std::string file, ArchiveSta
 std::string restore_command_of(const LocalServer& local) {
   auto wanted = wanted_recovery_settings(*local.settings, local.configuration.upstream, local.major_version());
   const auto& status = local.observed.status;
-  // It may also stand in a file that is not ours.
+  // It may also be set in a file that we do not write.
   const bool is_foreign = status && !is_interruptible(RecoveryCommand::kRestore, status->restore_command);
   return is_foreign && wanted["restore_command"].empty() ? status->restore_command : wanted["restore_command"];
 }
@@ -218,7 +219,7 @@ model::Result<WalFiles> list_wal_files(const std::string& data_directory, model:
   }
   if (of_files || of_marks)
     return std::unexpected(fmt::format("could not list {}: {}", path, (of_files ? of_files : of_marks).message()));
-  if (wal.segment_size == 0) return std::unexpected(path + " has no WAL file");
+  if (wal.segment_size == 0) return std::unexpected(path + " contains no WAL file");
   return wal;
 }
 

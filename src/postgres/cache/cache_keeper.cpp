@@ -15,7 +15,7 @@ class CacheKeeper::Work {
   Work(std::shared_ptr<LocalServer> local, FetchWorkingSet fetch)
       : local_(std::move(local)), fetch_(std::move(fetch)) {}
 
-  // Each part ends by itself when the server has changed its role or ended.
+  // The survey and the warming each return when the server has changed its role or stopped.
   static asio::awaitable<void> run(std::shared_ptr<Work> self) {
     LocalServer& local = *self->local_;
     while (!self->stop_.stop_requested()) {
@@ -59,7 +59,7 @@ class CacheKeeper::Work {
  private:
   std::shared_ptr<LocalServer> local_;
   FetchWorkingSet fetch_;
-  std::optional<FileThreads> thread_;  // its own, because it keeps a slow disk busy
+  std::optional<FileThreads> thread_;  // a separate thread, because it keeps a slow disk busy
   std::stop_source stop_;
   Event stirred_;
   std::tuple<bool, bool, std::string> situation_;

@@ -1,5 +1,5 @@
-// matriarch.warm_cache: a primary lists its working set, and each standby that may be promoted loads that into the
-// kernel's page cache. No rule depends on it, and nothing waits for it but a switchover that asks to.
+// matriarch.warm_cache: a primary lists its working set, and each standby that may be promoted loads those blocks into
+// the kernel's page cache. No rule depends on the warming, and only a switchover that asks to waits for it.
 #pragma once
 
 #include <memory>
@@ -11,7 +11,7 @@
 
 namespace matriarch::postgres {
 
-// On the executor of the instance, and destroyed before that.
+// Runs on the executor of the instance, and is destroyed before the instance.
 class CacheKeeper {
  public:
   CacheKeeper(const Instance& instance, FetchWorkingSet fetch);
@@ -21,7 +21,7 @@ class CacheKeeper {
 
   // To be called after each snapshot.
   void follow_board();
-  // Of a primary, in the form of formats/working_set.hpp. Empty: it has none to offer.
+  // A primary's working set, in the form of formats/working_set.hpp. Empty: it has none to offer.
   std::string working_set() const;
 
   struct Progress {

@@ -13,7 +13,7 @@ std::optional<system::CachedFile> open_if_present(const std::string& path) {
   return model::must(std::move(file));
 }
 
-// A directory that cannot be listed is one of a database that has just been dropped, or lost+found.
+// A directory that cannot be listed belongs to a database that has just been dropped, or is lost+found.
 void add_files_below(const std::string& data_directory, const std::string& directory, int depth,
                      const std::stop_token& stop, std::uint64_t& spanned, BlocksByFile& files) {
   std::error_code error;

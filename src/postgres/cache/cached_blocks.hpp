@@ -1,4 +1,4 @@
-// The files of the data directory, and what the kernel has cached of them. All of it blocks.
+// The files of the data directory, and which of their blocks the kernel has cached. All functions block.
 #pragma once
 
 #include <stop_token>
@@ -13,7 +13,7 @@ namespace matriarch::postgres {
 // standby has no unlogged ones. Throws Failure.
 BlockSet cached_blocks_of(const std::string& path);
 
-// Of all tables and indexes. Throws Failure.
+// For all tables and indexes. Throws Failure.
 BlocksByFile cached_blocks_below(const std::string& data_directory, const std::stop_token& stop);
 
 // Throws Failure.

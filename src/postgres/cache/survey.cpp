@@ -16,7 +16,7 @@ bool Survey::hurry() {
   return hurry_.is_done();
 }
 
-// In a session of its own, because the health checks must not wait for it. Empty without a module that has the list.
+// Uses a separate session, because the health checks must not wait for it. Empty if no module provides the list.
 asio::awaitable<std::string> Survey::list_shared_buffers() const {
   if (!place_.local.board.now().protects_commits) co_return "";
   Session session;
@@ -69,7 +69,7 @@ asio::awaitable<void> Survey::run() {
       last_error.clear();
     } catch (const model::Failure& failure) {
       if (std::exchange(last_error, failure.what()) != last_error)
-        place_.local.warn("the standbys do not learn of this primary's working set: " + last_error);
+        place_.local.warn("could not list this primary's working set for the standbys: " + last_error);
     }
     hurry_.end_pass(hurry);
     due = next_scan_after(began, kShortestPause);

@@ -11,10 +11,10 @@ class Survey {
   explicit Survey(CacheWorkplace place) : place_(std::move(place)) {}
 
   static bool is_wanted(const LocalServer& local);
-  // For as long as it is wanted. It keeps PostgresNode::working_set_stamp.
+  // Runs for as long as is_wanted(), and maintains PostgresNode::working_set_stamp.
   asio::awaitable<void> run();
   const std::string& text() const { return text_; }
-  // Renews the list without a pause. True once that has ended in this hurry.
+  // Renews the list without a pause. True once a renewal has ended during this Hurry.
   bool hurry();
 
  private:

@@ -18,7 +18,7 @@ asio::awaitable<bool> has_long_transaction(LocalServer& local) {
       "SELECT FROM pg_catalog.pg_stat_activity WHERE backend_type = 'client backend' AND "
       "xact_start < pg_catalog.now() - interval '3 s' LIMIT 1";
   const auto rows = co_await local.session.query_prepared(std::move(sql), local.tool_deadline());
-  if (!rows) throw model::Failure{"could not ask PostgreSQL: " + rows.error().what};
+  if (!rows) throw model::Failure{"could not query PostgreSQL: " + rows.error().what};
   co_return !rows->empty();
 }
 
@@ -44,7 +44,7 @@ void Warming::show(const model::CacheWarmth& warmth) const {
   place_.local.board.change([&](model::PostgresNode& node) { node.warmth = warmth; });
 }
 
-// In a hurry the primary has just renewed its list, and the store may not show the new stamp yet.
+// During a Hurry the primary has just renewed its list, and the store may not show the new stamp yet.
 asio::awaitable<void> Warming::fetch_working_set() {
   const model::Member* primary = offering_primary();
   if (primary == nullptr || (primary->notes.working_set == stamp_ && hurry_.is_done())) co_return;
@@ -120,8 +120,8 @@ asio::awaitable<void> Warming::rest(std::chrono::nanoseconds took, std::uint64_t
     co_await place_.stirred.wait_beyond(place_.stirred.count(), std::chrono::steady_clock::now() + pause);
 }
 
-// A commit waits for this standby's disk, so few reads are queued at a time. A new hurry or a new reader ends the
-// loading, because it needs another plan.
+// Commits wait for this standby's disk, so few reads are queued at a time. A new Hurry or a new reader ends the
+// loading, because either needs another plan.
 asio::awaitable<void> Warming::load(Missing missing) {
   const std::int64_t lacking = std::max<std::int64_t>(missing.warmth.target_bytes - missing.warmth.cached_bytes, 0);
   model::CacheWarmth progress = missing.warmth;
@@ -155,7 +155,7 @@ asio::awaitable<void> Warming::load(Missing missing) {
 }
 
 asio::awaitable<void> Warming::pass() {
-  // What the kernel keeps evicting is not read for ever while the primary is idle.
+  // Limits how often blocks that the kernel keeps evicting are read again while the primary is idle.
   constexpr int kMostLoadsOfOneSet = 3;
   const std::uint64_t hurry = hurry_.number();
   co_await fetch_working_set();
@@ -188,7 +188,7 @@ asio::awaitable<void> Warming::run() {
     } catch (const model::Failure& failure) {
       model::CacheWarmth warmth = place_.local.board.now().warmth.value_or(model::CacheWarmth());
       warmth.error = failure.what();
-      if (++failures_ == kFailuresThatCount) place_.local.warn("cannot keep the cache warm: " + warmth.error);
+      if (++failures_ == kFailuresThatCount) place_.local.warn("could not warm the cache: " + warmth.error);
       if (failures_ >= kFailuresThatCount || is_awaited) show(warmth);
     }
     hurry_.end_pass(hurry);

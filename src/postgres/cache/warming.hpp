@@ -13,11 +13,11 @@ class Warming {
   Warming(CacheWorkplace place, FetchWorkingSet fetch) : place_(std::move(place)), fetch_(std::move(fetch)) {}
 
   static bool is_wanted(const LocalServer& local);
-  // For as long as it is wanted. It keeps PostgresNode::warmth.
+  // Runs for as long as is_wanted(), and maintains PostgresNode::warmth.
   asio::awaitable<void> run();
-  // True once a whole pass has ended in this hurry.
+  // True once a complete pass has ended during this Hurry.
   bool hurry();
-  // False while PostgresNode::warmth is from before this hurry.
+  // False while PostgresNode::warmth dates from before this Hurry.
   bool has_scanned_in_hurry() const { return scanned_in_ == hurry_.number(); }
 
  private:

@@ -14,12 +14,12 @@ namespace matriarch::postgres {
 struct CacheWorkplace {
   LocalServer& local;
   FileThreads& thread;
-  Event& stirred;  // the role has changed, or the primary's working set, or somebody is in a hurry
+  Event& stirred;  // the role or the primary's working set has changed, or a Hurry has begun
   std::stop_token stop;
 };
 
-// A switchover waits, and shows that by asking again and again. It waits for a pass that has begun after its first
-// request.
+// A switchover that waits for the warming shows this by repeating its request. It waits for a pass that began after its
+// first request.
 class Hurry {
  public:
   bool is_on() const { return !has_passed(until_); }
@@ -40,7 +40,7 @@ class Hurry {
   std::uint64_t number_ = 0, done_ = 0;
 };
 
-// After a scan of the page cache that began then, so that scans take at most 1 % of one core.
+// When to scan the page cache next, after a scan that started at `began`, so that scans take at most 1 % of one core.
 inline Deadline next_scan_after(Deadline began, model::Milliseconds shortest_pause) {
   const auto took = std::chrono::ceil<model::Milliseconds>(std::chrono::steady_clock::now() - began);
   return deadline_in(std::clamp<model::Milliseconds>(100 * took, shortest_pause, std::chrono::minutes(15)));
@@ -57,7 +57,7 @@ inline asio::awaitable<std::uint64_t> blocks_read_by_sessions(LocalServer& local
       "SELECT pg_catalog.sum(pg_catalog.pg_stat_get_db_blocks_fetched(oid) - "
       "pg_catalog.pg_stat_get_db_blocks_hit(oid)) FROM pg_catalog.pg_database";
   const auto rows = co_await local.session.query_prepared(std::move(sql), local.tool_deadline());
-  if (!rows) throw model::Failure{"could not ask PostgreSQL: " + rows.error().what};
+  if (!rows) throw model::Failure{"could not query PostgreSQL: " + rows.error().what};
   co_return to_number<std::uint64_t>(rows->at(0).at(0).value_or("")).value_or(0);
 }
 

@@ -19,7 +19,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* kLibraryName = "matriarch_commits";
 
-// Beside the program, in a package's place, and last where PGXS installs it.
+// Next to the program, then in the package's directory, and last where PGXS installs it.
 std::vector<std::string> places_of_library(int major) {
   std::error_code unknown;
   const fs::path programs = fs::read_symlink("/proc/self/exe", unknown).parent_path();
@@ -36,8 +36,8 @@ std::string as_list_item(const std::string& library) {
   return '"' + boost::replace_all_copy(library, "\"", "\"\"") + '"';
 }
 
-// As much of a data directory as a postmaster reads before it loads libraries. In the real directory, the postmaster of
-// the trial would be taken for the server.
+// As much of a data directory as a postmaster reads before it loads libraries. In the real directory, the trial's
+// postmaster would be mistaken for the server.
 class TrialDirectory {
  public:
   static model::Result<std::shared_ptr<TrialDirectory>> create(const fs::path& data) {
@@ -48,7 +48,8 @@ class TrialDirectory {
       if (auto made = system::make_private_directory(directory); !made) return std::unexpected(made.error().message());
     }
     std::error_code failed;
-    std::ofstream(trial->path_ + "/postgresql.auto.conf").close();  // or its absence is the server's last word
+    // or the server's last message is that this file is missing
+    std::ofstream(trial->path_ + "/postgresql.auto.conf").close();
     for (const char* file : {"PG_VERSION", "global/pg_control"}) {
       if (!fs::copy_file(data / file, fs::path(trial->path_) / file, failed))
         return std::unexpected(fmt::format("could not copy {} to {}: {}", file, trial->path_, failed.message()));
@@ -56,7 +57,7 @@ class TrialDirectory {
     return trial;
   }
   explicit TrialDirectory(std::string path) : path_(std::move(path)) {}
-  ~TrialDirectory() { (void)system::remove_tree(path_); }  // what stays goes with the run directory
+  ~TrialDirectory() { (void)system::remove_tree(path_); }  // anything left is removed with the run directory
   TrialDirectory(const TrialDirectory&) = delete;
   TrialDirectory& operator=(const TrialDirectory&) = delete;
   const std::string& path() const { return path_; }
@@ -65,8 +66,8 @@ class TrialDirectory {
   std::string path_;
 };
 
-// With MATRIARCH_TRIAL_LOAD set, our library ends the process as soon as it is loaded. Should the file be some other
-// library, the next entry of the list cannot be loaded, and ends the process with an error.
+// With MATRIARCH_TRIAL_LOAD set, our module ends the process as soon as it is loaded. If the file is some other
+// library, the next entry of the list fails to load, and ends the process with an error.
 asio::awaitable<Outcome> load_on_trial(LocalServer& local, std::string directory, std::string library) {
   std::vector<std::string> arguments{"-D",
                                      std::move(directory),
@@ -79,7 +80,7 @@ asio::awaitable<Outcome> load_on_trial(LocalServer& local, std::string directory
   const auto ran =
       co_await run_tool(local, "postgres", std::move(arguments), std::move(environment), local.tool_deadline());
   if (!ran) co_return failure(ran.error());
-  if (!ran->success()) co_return failure(fmt::format("{} does not load: postgres {}", library, ran->describe()));
+  if (!ran->success()) co_return failure(fmt::format("could not load {}: postgres {}", library, ran->describe()));
   co_return Outcome();
 }
 
@@ -91,7 +92,7 @@ asio::awaitable<ports::PostgresResult<std::string>> find_fitting_library(LocalSe
   const auto prepared = co_await on_file_thread(local.files, std::move(prepare));
   const auto& [trial, places] = prepared;
   if (!trial) co_return failure(trial.error());
-  std::string why = fmt::format("no {}-{}.so is installed", kLibraryName, major);
+  std::string why = fmt::format("{}-{}.so is not installed", kLibraryName, major);
   for (const std::string& library : places) {
     const Outcome loaded = co_await load_on_trial(local, (*trial)->path(), library);
     if (loaded) co_return library;
@@ -100,14 +101,14 @@ asio::awaitable<ports::PostgresResult<std::string>> find_fitting_library(LocalSe
   co_return failure(std::move(why));
 }
 
-// The site's own shared_preload_libraries. Only the server knows what all its files say.
+// The user's own shared_preload_libraries. Only the server knows what all its configuration files say.
 asio::awaitable<ports::PostgresResult<std::string>> libraries_of_site(LocalServer& local) {
   std::vector<std::string> arguments{"-D", local.data_directory(), "-C", "shared_preload_libraries",
                                      "--config-file=" + local.paths().conf()};
   std::vector<std::string> environment;
   auto told = co_await run_tool(local, "postgres", std::move(arguments), std::move(environment), local.tool_deadline());
   if (!told) co_return failure(told.error());
-  if (!told->success()) co_return failure("shared_preload_libraries is not known: postgres " + told->describe());
+  if (!told->success()) co_return failure("could not read shared_preload_libraries: postgres " + told->describe());
   if (told->output.ends_with('\n')) told->output.pop_back();
   co_return told->output;
 }
@@ -115,7 +116,7 @@ asio::awaitable<ports::PostgresResult<std::string>> libraries_of_site(LocalServe
 }  // namespace
 
 void note_library_trouble(LocalServer& local, std::string why) {
-  local.warn("PostgreSQL starts without the library for matriarch.protect_commits: " + why);
+  local.warn("starting PostgreSQL without the matriarch_commits module, which matriarch.protect_commits needs: " + why);
   local.board.change([&](model::PostgresNode& node) { node.library_trouble = std::move(why); });
 }
 
@@ -144,7 +145,7 @@ asio::awaitable<void> take_library_out_of_options(std::shared_ptr<LocalServer> l
   };
   const auto rewritten = co_await on_file_thread(local->files, std::move(rewrite));
   if (!rewritten && !local->closed)
-    local->warn("postmaster.opts still names our library: " + rewritten.error().message());
+    local->warn("could not remove the matriarch_commits module from postmaster.opts: " + rewritten.error().message());
 }
 
 }  // namespace matriarch::postgres

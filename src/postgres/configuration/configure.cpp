@@ -139,7 +139,7 @@ std::string names_to_reserve(const Site& site) {
 void tell_of_overwritten_hba(Site& site, const WrittenConfig& written) {
   boost::json::object details{{"lines", written.overwritten->lines}, {"copy", written.copy}};
   if (written.overwritten->is_by_hand) details["by_hand"] = true;
-  site.warn(fmt::format("pg_hba.conf had rules that postgresql.pg_hba lacks. It was written anew; the old one is {}", written.copy));
+  site.warn(fmt::format("pg_hba.conf had rules that are not in postgresql.pg_hba, and was overwritten; the old file is saved as {}", written.copy));
   site.journal.event(model::kHbaOverwritten, std::move(details));
 }
 
@@ -160,7 +160,7 @@ asio::awaitable<void> leave_out_rejected(Site& site, Values& values) {
     auto trial = [program = site.program("postgres"), version = site.major_version(), paths = site.paths(), changes] { return try_parameters(program, version, paths, changes); };
     model::Result<RejectedParameters> tried;
     if (!changes.empty()) tried = co_await on_file_thread(site.files, std::move(trial));
-    if (!tried) site.warn("the changed parameters are written without a trial: " + tried.error());
+    if (!tried) site.warn("writing the changed parameters without testing them first: " + tried.error());
     configuration.rejected = tried.value_or(RejectedParameters());
     std::erase_if(changes, [&](const auto& change) { return !configuration.rejected.undo.contains(change.first); });
     configuration.untaken = std::move(changes);
@@ -201,7 +201,7 @@ asio::awaitable<void> learn_pending_restart(Site& site) {
       "AND ((s.pending_restart AND (f.setting IS NOT NULL OR s.source <> 'default')) OR s.source = 'command line')";
   const auto rows = co_await site.session.query(std::move(sql), site.tool_deadline());
   if (!rows) {
-    site.warn(fmt::format("could not ask which settings need a restart: {}", rows.error().what));
+    site.warn(fmt::format("could not determine which settings need a restart: {}", rows.error().what));
     co_return;
   }
   auto pending = waiting_for_restart(*rows, site.configuration.parameters);
@@ -242,8 +242,8 @@ asio::awaitable<model::Result<void, std::string>> learn_version_of_program(Site&
   if (!outcome) co_return std::unexpected(fmt::format("{}; {}", outcome.error(), advice));
   if (!outcome->success()) co_return std::unexpected(fmt::format("{} --version {}; {}", site.program("postgres"), outcome->describe(), advice));
   const auto version = parse_version_output(outcome->output);
-  if (!version) co_return std::unexpected(fmt::format("{} is not PostgreSQL: it says \"{}\"; {}", site.program("postgres"), trim(outcome->output), advice));
-  if (*version < kOldestVersion) co_return std::unexpected(fmt::format("PostgreSQL {} is not supported: 12 or newer is needed", *version / 10000));
+  if (!version) co_return std::unexpected(fmt::format("{} is not PostgreSQL: it printed \"{}\"; {}", site.program("postgres"), trim(outcome->output), advice));
+  if (*version < kOldestVersion) co_return std::unexpected(fmt::format("PostgreSQL {} is not supported: version 12 or newer is required", *version / 10000));
   if (site.program_facts.version != *version) site.program_facts = {.version = *version};
   co_return model::Result<void, std::string>();
 }
@@ -252,14 +252,14 @@ asio::awaitable<model::Result<void, std::string>> learn_version(Site& site) {
   auto known = co_await learn_version_of_program(site);
   const int data = site.major_version(), program = major_of(site.program_facts.version);
   if (!known || data == 0 || data == program) co_return known;
-  co_return std::unexpected(fmt::format("the data directory {} was made by PostgreSQL {}, but {} is version {}; {}", site.data_directory(), data / 10000,
+  co_return std::unexpected(fmt::format("the data directory {} was initialized by PostgreSQL {}, but {} is version {}; {}", site.data_directory(), data / 10000,
                                        site.program("postgres"), program / 10000, kAdvice));
 }
 
 asio::awaitable<model::Result<Configured, std::string>> write_configuration(Site& site, model::PostgresRole role, bool is_start) {
   // What an earlier call writes must not land on top of what a later one was told.
   const auto turn = co_await site.of_configuration.turn.take(site.tool_deadline());
-  if (!turn) co_return std::unexpected(std::string("an earlier change of postgresql.conf has not been written yet"));
+  if (!turn) co_return std::unexpected(std::string("an earlier write of postgresql.conf has not finished yet"));
   // Whatever replays the WAL of another server needs room for as many connections; also what was restored and will lead.
   const bool recovers = role != model::PostgresRole::kPrimary || (site.configuration.custom_bootstrap && site.configuration.is_standby);
   const bool is_bound = is_start && recovers && site.board.now().control.has_value();
@@ -332,7 +332,7 @@ void run_callback(Site& site, const std::string& event) {
   if (found == callbacks.end() || found->second.empty()) return;
   auto argv = split_shell_words(found->second);
   if (!argv || argv->empty()) {
-    site.warn(fmt::format("callback {} cannot be split into words: {}", event, found->second));
+    site.warn(fmt::format("could not parse the command line of callback {}: {}", event, found->second));
     return;
   }
   const auto role = site.board.now().role == model::PostgresRole::kPromoted ? model::PostgresRole::kPrimary : site.board.now().role;

@@ -11,17 +11,18 @@
 namespace matriarch::postgres {
 namespace {
 
-// Two kinds of processes go by the names, each by its own copy (syncrep.c):
+// Two kinds of processes use the names, each from its own copy (syncrep.c):
 // - the checkpointer alone tells backends that commits wait at all (WalSndCtl->sync_standbys_defined, which no view
-// shows);
-// - each WAL sender decides for whom they wait, and lets them go.
-// So each gets a SIGHUP of its own after the new names are there, as the manual allows (20.1.2), and is known to have
-// read them only by what it did after that. A process that is stopped, starved or stuck in a checkpoint shows nothing,
-// and proves nothing.
+//   shows);
+// - each WAL sender decides which standbys the commits wait for, and releases them.
+// So each process gets its own SIGHUP after the new names are in place, as PostgreSQL's manual allows (20.1.2). Only
+// what it does afterwards proves that it has read them. A process that is stopped, starved or stuck in a checkpoint
+// proves nothing.
 
 void have_it_reload(int pid) {
   const auto process = system::open_pidfd(pid);
-  if (process) (void)system::send_signal(*process, SIGHUP);  // ESRCH: it has ended, and who follows has the new names
+  // ESRCH: it has exited, and its successor has the new names
+  if (process) (void)system::send_signal(*process, SIGHUP);
 }
 
 // Whether the process has taken our SIGHUP and sleeps again. A stopped process is in another state, and still has the
@@ -43,17 +44,17 @@ asio::awaitable<Checkpointer> find_checkpointer(LocalServer& local, Deadline dea
                          .waits_for = rows->front()[1].value_or("")};
 }
 
-// It reads its configuration before each of the two long sleeps it has: between two checkpoints, and between two writes
-// of one that is spread over time (checkpointer.c). Other sleeps prove nothing. Up to version 13 the second one has no
-// name, but is the only nameless one that lasts longer than 10 ms while signals are taken.
+// The checkpointer reads its configuration before each of its two long sleeps: between two checkpoints, and between two
+// writes of a spread checkpoint (checkpointer.c). Other sleeps prove nothing. Up to version 13 the second sleep has no
+// wait event, but is the only such sleep that lasts longer than 10 ms while signals are handled.
 asio::awaitable<bool> checkpointer_has_read(LocalServer& local, NamesToRead& unread, Deadline deadline) {
   constexpr model::Milliseconds kLongerThanOthers(20);
   const int pid = unread.checkpointer;
   const bool has_run = has_run_since(pid);
   const std::uint64_t sleeps = system::times_asleep(pid);
   const Checkpointer now =
-      co_await find_checkpointer(local, deadline);  // after the look at the process: of this sleep, or a later one
-  const bool is_replaced = now.pid != 0 && now.pid != pid;  // by a crash: the next look begins anew
+      co_await find_checkpointer(local, deadline);  // after has_run_since(), so it shows this sleep or a later one
+  const bool is_replaced = now.pid != 0 && now.pid != pid;  // after a crash: the next check starts over
   if (is_replaced) unread.checkpointer = 0;
   if (!has_run || now.pid != pid) co_return false;
   if (now.waits_for == "CheckpointerMain" || now.waits_for == "CheckpointWriteDelay") co_return true;
@@ -72,8 +73,8 @@ std::shared_ptr<NamesToRead> have_senders_read(const LocalServer& local) {
   return unread;
 }
 
-// Until it has read the new names PostgreSQL takes it for the synchronous one, whoever else confirms. Its standby
-// connects anew.
+// Until a stopped WAL sender has read the new names, PostgreSQL treats it as the synchronous one, whichever other
+// standby acknowledges. Its standby reconnects.
 void end_stopped_senders(LocalServer& local, const NamesToRead& unread) {
   constexpr std::chrono::seconds kPatience{5};
   if (local.board.now().commits_hang_since == model::Instant{} || !has_passed(unread.since + kPatience)) return;
@@ -82,8 +83,8 @@ void end_stopped_senders(LocalServer& local, const NamesToRead& unread) {
     if (!stat || stat->state != 'T') continue;
     const auto process = system::open_pidfd_of(*stat);
     if (!process) continue;
-    local.warn(fmt::format("commits wait for a WAL sender that is stopped (pid {}): ending it", pid));
-    for (const int signal : {SIGTERM, SIGCONT}) (void)system::send_signal(*process, signal);  // ESRCH: it has ended
+    local.warn(fmt::format("commits are waiting for a stopped WAL sender (pid {}): terminating it", pid));
+    for (const int signal : {SIGTERM, SIGCONT}) (void)system::send_signal(*process, signal);  // ESRCH: it has exited
   }
 }
 
@@ -114,7 +115,7 @@ asio::awaitable<void> learn_whether_names_are_in_force(std::shared_ptr<LocalServ
     local->names_to_read->by_checkpointer = were_none || was_awaited;
   }
   tell_whether_pending(*local);
-  const auto unread = local->names_to_read;  // what is learnt here is of these names, whatever comes meanwhile
+  const auto unread = local->names_to_read;  // the results below apply to these names, even if they change meanwhile
   if (!unread) co_return;
   std::erase_if(unread->by_senders, [](int pid) { return !system::has_pending_signal(pid, SIGHUP); });
   end_stopped_senders(*local, *unread);
@@ -126,7 +127,8 @@ asio::awaitable<void> learn_whether_names_are_in_force(std::shared_ptr<LocalServ
     const bool has_read = co_await checkpointer_has_read(*local, *unread, deadline);
     if (has_read) unread->by_checkpointer = false;
   }
-  // A standby may have been promoted since it was last asked, and have confirmed a commit: the next look tells both.
+  // A standby may have been promoted since its last status query, and have acknowledged a commit. The next query
+  // reports both.
   if (local->board.now().is_primary) tell_whether_pending(*local);
 }
 

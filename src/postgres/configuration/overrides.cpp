@@ -21,7 +21,7 @@ struct Overrides {
   bool has_sync_names = false;  // owned or not
 };
 
-// Finds none in a server that somebody else has configured: no value of ours would take their place.
+// Finds none in a server that somebody else has configured, because no value of ours would replace them.
 asio::awaitable<Overrides> read_overrides(LocalServer& local) {
   auto read = [paths = local.paths()] {
     const std::string text = read_config(paths.auto_conf());
@@ -67,12 +67,14 @@ asio::awaitable<Outcome> reset_overrides(LocalServer& local, const std::set<std:
     auto remove = [paths = local.paths(), names] { return remove_from_auto_conf(paths, names); };
     const auto removed = co_await on_file_thread(local.files, std::move(remove));
     if (!removed)
-      co_return failure(fmt::format("remove {} from postgresql.auto.conf by hand: {}", listed, removed.error()));
+      co_return failure(fmt::format("could not remove {} from postgresql.auto.conf; edit the file manually: {}", listed,
+                                    removed.error()));
   }
   if (local.is_running())
-    (void)system::send_signal(local.postmaster.pidfd, SIGHUP);  // ESRCH: the next one reads the file
+    (void)system::send_signal(local.postmaster.pidfd, SIGHUP);  // ESRCH: the next postmaster reads the file
   const std::string reason =
-      "ALTER SYSTEM cannot override what Matriarch sets: use `matriarch edit-config` or the node's file";
+      "ALTER SYSTEM cannot override settings that Matriarch manages: use `matriarch edit-config` or the node's "
+      "configuration file";
   local.warn(fmt::format("removed {} from postgresql.auto.conf. {}", listed, reason));
   local.journal.event("override_removed", {{"settings", listed}, {"reason", reason}});
   co_return Outcome();
@@ -81,9 +83,11 @@ asio::awaitable<Outcome> reset_overrides(LocalServer& local, const std::set<std:
 asio::awaitable<Outcome> look_for_overrides(LocalServer& local) {
   const Overrides found = co_await read_overrides(local);
   if (found.owned.empty() && found.has_sync_names == local.board.now().sync_names_overridden) co_return Outcome();
-  if (found.has_sync_names) note_sync_override(local, local.board.now().role, true);  // it may be gone by our turn
+  // it may be gone when our turn comes
+  if (found.has_sync_names) note_sync_override(local, local.board.now().role, true);
   const auto turn = co_await local.of_configuration.turn.take(local.tool_deadline());
-  if (!turn) co_return failure("postgresql.auto.conf waits for an earlier change of postgresql.conf");
+  if (!turn)
+    co_return failure("could not check postgresql.auto.conf: an earlier write of postgresql.conf has not finished yet");
   co_return co_await take_out_overrides(local, local.board.now().role);
 }
 
@@ -108,7 +112,7 @@ asio::awaitable<void> watch_overrides(std::shared_ptr<LocalServer> local, Proces
       co_await local->postmaster.stirred.wait_beyond(seen, deadline_in(loop_wait));
     } else {
       local->warn(looked.error().what);
-      co_await sleep_for(loop_wait);  // the attempt itself has stirred the directory
+      co_await sleep_for(loop_wait);  // not for the event: the attempt itself has changed the directory
     }
   }
 }
@@ -120,7 +124,7 @@ std::set<std::string> owned_settings_in(std::string_view auto_conf, const model:
     if (name == "synchronous_standby_names") return dynamic.synchronous();
     if (name == "synchronized_standby_slots") return dynamic.manages_standby_slots();
     if (name == "restart_after_crash") return dynamic.strict();
-    // Whoever switches it on has reasons that outlast ours, so only "off" is taken out.
+    // A user who switches it on has reasons that outlast ours, so only "off" is removed.
     if (name == "hot_standby_feedback")
       return needs_feedback && !model::parse_server_boolean(written_parameter(auto_conf, name)).value_or(false);
     // The command line wins, but the server would ask for a restart that changes nothing.

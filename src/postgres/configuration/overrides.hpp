@@ -16,11 +16,11 @@ namespace matriarch::postgres {
 std::set<std::string> owned_settings_in(std::string_view auto_conf, const model::DynamicSettings& dynamic,
                                         bool needs_feedback);
 
-// Takes them out, has a running server reload, and keeps node().sync_names_overridden and sync_overrides_ended true.
-// Requires the turn of site.of_configuration, and a postgresql.conf that has our values.
+// Removes them, reloads a running server, and maintains node().sync_names_overridden and sync_overrides_ended. Requires
+// the turn of local.of_configuration, and a postgresql.conf that has our values.
 asio::awaitable<Outcome> take_out_overrides(LocalServer& local, model::PostgresRole role);
 
-// Does so whenever the file changes, for as long as that server runs.
+// Calls take_out_overrides() whenever the file changes, for as long as that server runs.
 asio::awaitable<void> watch_overrides(std::shared_ptr<LocalServer> local, ProcessId process);
 
 }  // namespace matriarch::postgres

@@ -44,13 +44,14 @@ bool is_tried(std::string_view name) {
   return !std::ranges::contains(kOfAgent, name) && !model::is_recovery_guc(name);
 }
 
-// Empty if this user can create files in `directory`, or can create it. `most_missing`: how many of its parts.
+// Empty if this user can create files in `directory`, or can create it. `most_missing`: how many of its path components
+// may be missing.
 std::string why_not_writable(const fs::path& directory, int most_missing) {
   fs::path existing = directory;
   for (; most_missing > 0 && !system::exists(existing) && existing.has_relative_path(); --most_missing)
     existing = existing.parent_path();
   if (::access((existing / ".").c_str(), W_OK | X_OK) == 0) return {};
-  return system::failed("could not write into", directory.native()).error().message();
+  return system::failed("could not write to", directory.native()).error().message();
 }
 
 // A directory that a postmaster takes for the data directory, until it needs WAL.
@@ -64,7 +65,7 @@ class MockDataDirectory {
   }
   MockDataDirectory(const MockDataDirectory&) = delete;
   MockDataDirectory& operator=(const MockDataDirectory&) = delete;
-  ~MockDataDirectory() { (void)system::remove_tree(top_); }  // what stays is a few links among the temporary files
+  ~MockDataDirectory() { (void)system::remove_tree(top_); }  // at worst a few links stay among the temporary files
 
   // Parameters may name the user's files by relative paths, also by "../".
   void fill() const {
@@ -116,7 +117,7 @@ class MockDataDirectory {
   system::CommandResult run(const system::Command& command) const {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - std::chrono::steady_clock::now());
     auto result = model::must(system::run(command, left));
-    if (result.timed_out) throw Failure("the trial has timed out");
+    if (result.timed_out) throw Failure("the test start timed out");
     return result;
   }
 
@@ -130,15 +131,15 @@ class MockDataDirectory {
     return result.reason().empty() ? result.describe() : result.reason();
   }
 
-  // As the real server would have it, also from an included file.
+  // The value that the real server would have, even from an included file.
   std::string setting(const std::string& name) const {
     const auto result = run({.argv = {program_, "-D", data(), "-C", name, "--config_file=" + own_conf().native(),
                                       "--data_directory=" + data().native()}});
-    if (!result.success()) throw Failure(fmt::format("could not ask for {}: {}", name, result.describe()));
+    if (!result.success()) throw Failure(fmt::format("could not read the setting {}: {}", name, result.describe()));
     return std::string(trim(result.output));
   }
 
-  // With a library that no session can load, the server starts and refuses every login, also the agent's.
+  // With a library that no session can load, the server starts but refuses every connection, even the agent's.
   std::string why_sessions_fail(const ParameterValues& values) const {
     std::vector<std::string> libraries;
     for (const std::string name :
@@ -217,11 +218,12 @@ class MockDataDirectory {
 // Otherwise the trial proves nothing: it may lack something that the real server has.
 void require_start_without_change(const MockDataDirectory& trial) {
   if (const std::string why = trial.why_it_fails({}); !why.empty())
-    throw Failure("the trial also fails without the change: " + why);
+    throw Failure("the test start also fails without the change: " + why);
 }
 
-// The one change without which the server starts. Backwards, so that ssl_ciphers is blamed before ssl. If there are
-// several, the others are added one by one; twice, because ssl works only after ssl_cert_file.
+// Looks for the one change without which the server starts, in reverse order, so that ssl_ciphers is blamed before ssl.
+// If there are several culprits, the changes are added one by one, in two passes, because ssl works only after
+// ssl_cert_file.
 ParameterChanges find_culprits(const MockDataDirectory& trial, const ParameterChanges& changes) {
   constexpr std::size_t kMostSearched = 20;
   if (changes.size() == 1 || changes.size() > kMostSearched) return changes;
@@ -272,7 +274,7 @@ std::string RejectedParameters::names() const {
 
 std::string describe_rejected(const RejectedParameters& rejected) {
   if (rejected.undo.empty()) return {};
-  return fmt::format("the new value of {} is not applied, because PostgreSQL would not start with it: {}",
+  return fmt::format("the new value of {} was not applied, because PostgreSQL would not start with it: {}",
                      rejected.names(), rejected.reason);
 }
 
@@ -286,7 +288,7 @@ model::Result<RejectedParameters> try_parameters(const std::string& program, int
     rejected.reason = trial.why_it_fails(changes);
     if (rejected.reason.empty()) return;
     require_start_without_change(trial);
-    // Under load the search may time out. The changes are known to fail all the same.
+    // Under load the search may time out. The changes as a whole are still known to fail.
     rejected.undo = trial.undo(changes);
     (void)model::failure_of([&] { rejected.undo = trial.undo(find_culprits(trial, changes)); });
   });

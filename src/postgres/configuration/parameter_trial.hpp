@@ -18,21 +18,21 @@ namespace matriarch::postgres {
 using ParameterValues = std::map<std::string, std::string>;
 using ParameterChanges = std::map<std::string, std::optional<std::string>>;  // nothing: the parameter is removed
 
-// From the postgresql.conf that we have written to `wanted`. Empty if that file is not ours. Parameters that are set by
-// the agent during a failover are left out, so that no failover waits for a trial.
+// The changes from the postgresql.conf that we have written to `wanted`. Empty if that file is not ours. Parameters
+// that the agent sets during a failover are left out, so that no failover waits for a trial.
 ParameterChanges changes_to(const std::string& conf, const ParameterValues& wanted);
 void apply_changes(const ParameterChanges& changes, ParameterValues& values);
 
 struct RejectedParameters {
-  ParameterChanges undo = {};  // gives them the values of the file; empty: none is rejected
+  ParameterChanges undo = {};  // restores the values in the file; empty: none is rejected
   std::string reason = {};     // in PostgreSQL's words
   std::string names() const;
 };
 // For `status` and the log. Empty if none is rejected.
 std::string describe_rejected(const RejectedParameters& rejected);
 
-// The changes with which the server would not start, although it starts without them. An error: that could not be found
-// out, for example because it does not start without them either. Takes at most some seconds.
+// The changes with which the server would not start, although it starts without them. An error means that this could
+// not be determined, for example because it does not start without them either. Takes at most a few seconds.
 model::Result<RejectedParameters> try_parameters(const std::string& program, int major_version,
                                                  const ConfigPaths& paths, const ParameterChanges& changes);
 

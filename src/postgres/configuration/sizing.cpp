@@ -19,7 +19,7 @@ model::Result<model::HostSize> measure_host(const std::string& data_directory) {
   if (!capacity) return std::unexpected("could not " + capacity.error().message());
   std::error_code failed;
   const auto disk = std::filesystem::space(data_directory + "/pg_wal", failed);
-  if (failed) return std::unexpected("the size of the disk of pg_wal is not known: " + failed.message());
+  if (failed) return std::unexpected("could not determine the size of the file system of pg_wal: " + failed.message());
   return model::HostSize{
       .memory = capacity->memory,
       .memory_source = capacity->is_memory_limited ? "that its control group allows" : "of this host",
@@ -34,12 +34,12 @@ asio::awaitable<model::Result<model::HostSize>> measure(LocalServer& local) {
   if (!host) co_return host;
   const auto control = co_await run_controldata(local);
   const auto file = to_number<std::uint64_t>(control_fields(control ? control->output : "")["Bytes per WAL segment"]);
-  if (!file) co_return std::unexpected(std::string("pg_controldata does not tell the size of a WAL file"));
+  if (!file) co_return std::unexpected(std::string("pg_controldata did not report the WAL segment size"));
   host->wal_file = *file;
   co_return host;
 }
 
-// It depends on how the server was built, and a value that it does not know would keep it from starting.
+// Support for lz4 depends on how the server was built, and an unknown value would keep the server from starting.
 asio::awaitable<bool> has_lz4(LocalServer& local) {
   if (local.major_version() < 150000) co_return false;
   if (local.program_facts.has_lz4) co_return *local.program_facts.has_lz4;
@@ -55,7 +55,7 @@ asio::awaitable<bool> has_lz4(LocalServer& local) {
 
 }  // namespace
 
-// A member that is away for a while still counts.
+// A member that is temporarily down still counts.
 std::uint64_t smallest_wal_disk(const LocalServer& local) {
   if (!local.cluster || !local.settings->dynamic.derive_parameters || !local.configuration.host)
     return local.configuration.smallest_wal_disk;
@@ -78,7 +78,7 @@ asio::awaitable<model::DerivedParameters> derive_parameters(LocalServer& local,
   if (!local.configuration.host) {
     const auto measured = co_await measure(local);
     if (!measured) {
-      local.warn("no parameters are derived: " + measured.error());
+      local.warn("could not derive parameters from the size of the host: " + measured.error());
       co_return model::DerivedParameters();
     }
     local.configuration.host = *measured;

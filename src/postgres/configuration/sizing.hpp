@@ -10,10 +10,10 @@
 
 namespace matriarch::postgres {
 
-// In MB, of the members whose disk is smaller than this one's; 0: there is none.
+// The smallest WAL disk, in MB, among the members whose disk is smaller than this member's; 0: there is none.
 std::uint64_t smallest_wal_disk(const LocalServer& local);
 
-// None where that setting is off, or the host cannot be measured. `configured` are the other parameters.
+// Returns none if that setting is off, or the host cannot be measured. `configured` are the other parameters.
 asio::awaitable<model::DerivedParameters> derive_parameters(LocalServer& local,
                                                             const std::map<std::string, std::string>& configured);
 

@@ -47,7 +47,7 @@ std::optional<Endpoint> endpoint_of(const Conninfo& conninfo) {
 asio::awaitable<Reception> knock_without_a_word(Conninfo address, Deadline deadline) {
   const auto resolved = co_await with_addresses(std::move(address), deadline);
   const auto endpoint = resolved ? endpoint_of(*resolved) : std::nullopt;
-  if (!endpoint) co_return Reception::kAnswer;  // nothing was asked, so nothing is known against it
+  if (!endpoint) co_return Reception::kAnswer;  // nothing was tested, so no fault is known
   const auto executor = co_await asio::this_coro::executor;
   system::Fd fd(::socket(endpoint->protocol().family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!fd) co_return Reception::kAnswer;
@@ -58,7 +58,7 @@ asio::awaitable<Reception> knock_without_a_word(Conninfo address, Deadline deadl
                : errno;
   };
   int code = connect();
-  while (code == EAGAIN) {  // the queue is full: of a storm of clients, or because nobody takes them from it
+  while (code == EAGAIN) {  // the listen queue is full: a storm of clients, or the postmaster does not accept
     if (has_passed(deadline)) co_return Reception::kSilence;
     co_await sleep_for(model::Milliseconds(50));
     code = connect();

@@ -1,5 +1,5 @@
-// Whether the postmaster still takes connections, apart from what a session then has to wait for: a disk, a lock on a
-// catalog, an answer of LDAP.
+// Whether the postmaster still accepts connections, regardless of what a session then has to wait for: a disk, a lock
+// on a catalog, or an answer from LDAP.
 #pragma once
 
 #include "postgres/formats/conninfo.hpp"
@@ -8,16 +8,17 @@
 namespace matriarch::postgres {
 
 enum class Reception {
-  kAnswer,     // a refusal is one, too
-  kSilence,    // nobody reacted until the deadline, or the queue of connections is full
+  kAnswer,     // a refusal counts as an answer
+  kSilence,    // no reaction before the deadline, or the listen queue is full
   kNoProcess,  // the postmaster could not fork: the only error that it sends unasked
 };
 
-// Connects, says nothing and waits until the server hangs up, which only a process does that it has forked for us.
+// Connects, sends nothing, and waits until the server closes the connection. Only a process that the postmaster has
+// forked for us does that.
 asio::awaitable<Reception> knock_without_a_word(Conninfo address, Deadline deadline);
 
-// Whether a server answers a login there, if only to refuse it. So its certificate has passed the sslmode of `address`.
-// Blocks, for up to its connect_timeout.
+// Whether a server there answers a connection attempt, if only to refuse it. Its certificate has then passed the
+// sslmode of `address`. Blocks for up to its connect_timeout.
 bool answers_login(const Conninfo& address);
 
 }  // namespace matriarch::postgres

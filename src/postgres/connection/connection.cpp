@@ -83,7 +83,7 @@ asio::awaitable<QueryResult<std::unique_ptr<Connection>>> Connection::open_one(C
   if (is_refused && next) {
     const std::string first = connection->broken(false).what;
     auto second = co_await open_one(std::move(*next), deadline);
-    if (!second && second.error().what != first) second.error().what.insert(0, first + "; at the second attempt: ");
+    if (!second && second.error().what != first) second.error().what.insert(0, first + "; on the second attempt: ");
     co_return second;
   }
   if (!in_time || PQstatus(connection->connection_.get()) != CONNECTION_OK)
@@ -131,7 +131,7 @@ asio::awaitable<bool> Connection::await_result(Deadline deadline) {
 
 QueryError Connection::broken(bool timed_out) {
   usable_ = false;
-  if (timed_out) return {.what = "no answer in time", .connection_lost = true, .timed_out = true};
+  if (timed_out) return {.what = "the server did not respond in time", .connection_lost = true, .timed_out = true};
   LoginError error = read_login_error(PQerrorMessage(connection_.get()));
   return {.what = std::move(error.what), .sqlstate = std::move(error.sqlstate), .connection_lost = true};
 }
@@ -207,7 +207,7 @@ asio::awaitable<QueryResult<void>> Connection::begin_copy(std::string sql, Deadl
   if (PQsendQuery(connection_.get(), sql.c_str()) == 0) co_return std::unexpected(broken(false));
   const auto rows = co_await read_results(deadline);
   if (!rows) co_return std::unexpected(rows.error());
-  if (!is_in_copy_) co_return std::unexpected(QueryError{.what = "no COPY has begun"});
+  if (!is_in_copy_) co_return std::unexpected(QueryError{.what = "the statement did not start a COPY"});
   co_return QueryResult<void>();
 }
 

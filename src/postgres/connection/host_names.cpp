@@ -19,7 +19,7 @@ bool needs_resolution(std::string_view host) {
   return error.failed();
 }
 
-// The system's resolver cannot be interrupted: this outlives a coroutine that gave up waiting.
+// The system's resolver cannot be interrupted, so this object outlives a coroutine that gave up waiting.
 struct Resolution {
   explicit Resolution(const asio::any_io_executor& executor, Deadline deadline)
       : resolver(executor), done(executor, deadline) {}

@@ -5,7 +5,7 @@
 
 namespace matriarch::postgres {
 
-// Asks again after such a conflict, while the connection lives. REQUIRES: `sql` is one transaction.
+// Repeats the query after such a conflict, while the connection is usable. REQUIRES: `sql` is one transaction.
 asio::awaitable<QueryResult<Rows>> query_past_conflicts(Connection& connection, std::string sql, Deadline deadline);
 
 }  // namespace matriarch::postgres

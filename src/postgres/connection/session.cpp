@@ -80,7 +80,7 @@ asio::awaitable<QueryResult<Rows>> Session::run(std::string sql, std::vector<std
                                                 Deadline deadline) {
   const auto turn = co_await turn_.take(deadline);
   if (!turn)
-    co_return std::unexpected(QueryError{.what = "no answer in time", .connection_lost = true, .timed_out = true});
+    co_return std::unexpected(QueryError{.what = "the server did not respond in time", .connection_lost = true, .timed_out = true});
   auto rows = co_await run_in_turn(sql, parameters, keeps_plan, deadline);
   if (!rows && is_conflict(rows.error())) rows = co_await run_in_turn(sql, parameters, keeps_plan, deadline);
   co_return rows;

@@ -97,7 +97,7 @@ model::Result<StatementResult, StatementError> run_statement(const Conninfo& con
     const bool recovers = std::string_view(PQgetvalue(state.get(), 0, 0)) == "t";
     if (recovers != *in_recovery)
       return std::unexpected(
-          StatementError{.wrong_state = true, .what = recovers ? "it is in recovery" : "it is not in recovery"});
+          StatementError{.wrong_state = true, .what = recovers ? "the server is in recovery" : "the server is not in recovery"});
   }
   const Answer answer(PQexec(connection.get(), sql.c_str()), PQclear);
   const auto status = PQresultStatus(answer.get());

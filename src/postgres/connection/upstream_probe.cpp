@@ -13,7 +13,7 @@ namespace {
 
 using TimelineEnds = std::vector<model::HistoryLine>;
 
-// Each timeline of its history, and last the present one with the end of its WAL.
+// The end of each timeline in the upstream's history, and last the current timeline with the end of its WAL.
 asio::awaitable<model::Result<TimelineEnds>> ask_for_timelines(Connection& upstream, Deadline deadline) {
   const auto identity = co_await upstream.query("IDENTIFY_SYSTEM", deadline);
   if (!identity) co_return std::unexpected(identity.error().what);
@@ -21,7 +21,7 @@ asio::awaitable<model::Result<TimelineEnds>> ask_for_timelines(Connection& upstr
   row.resize(3);
   const auto timeline = to_number<std::uint32_t>(row[1].value_or(""));
   const auto end = model::parse_lsn(row[2].value_or(""));
-  if (!timeline || !end) co_return std::unexpected(std::string("it does not tell its position"));
+  if (!timeline || !end) co_return std::unexpected(std::string("the upstream did not report its WAL position"));
   const model::HistoryLine present{.timeline = {*timeline}, .lsn = *end};
   TimelineEnds ends;
   if (present.timeline.value > 1) {
@@ -47,11 +47,12 @@ asio::awaitable<UpstreamAnswer> probe_upstream(Conninfo conninfo, model::Timelin
                              "could not connect to its upstream: " + upstream.error().what};
   }
   const auto ends = co_await ask_for_timelines(**upstream, deadline);
-  if (!ends) co_return UpstreamAnswer{Kind::kUnknown, "could not ask its upstream: " + ends.error()};
+  if (!ends) co_return UpstreamAnswer{Kind::kUnknown, "could not query its upstream: " + ends.error()};
   if (switch_point(*ends, timeline).value_or(model::Lsn{}) < position) {
     co_return UpstreamAnswer{
         Kind::kOtherHistory,
-        fmt::format("its WAL ends at {} on timeline {}, which is not in its upstream's history", position, timeline)};
+        fmt::format("its WAL ends at {} on timeline {}, which is not in its upstream's timeline history", position,
+                    timeline)};
   }
   const auto next = std::ranges::find_if(*ends, [&](const auto& end) { return position < end.lsn; });
   if (next == ends->end()) co_return UpstreamAnswer{.kind = Kind::kServes};

@@ -1,5 +1,5 @@
-// Why a standby receives nothing: its upstream is asked what the WAL receiver asks. The answer depends on no log and no
-// language.
+// Finds out why a standby receives no WAL, by sending its upstream the same request as the WAL receiver does. The
+// answer depends on no log and no language.
 #pragma once
 
 #include <string>
@@ -11,17 +11,18 @@ namespace matriarch::postgres {
 
 struct UpstreamAnswer {
   enum class Kind {
-    kUnknown,       // it could not be asked
+    kUnknown,       // the upstream could not be queried
     kSilent,        // no server answers there
-    kServes,        // it has what comes next, or nothing new
-    kLacksWal,      // it has removed what comes next
+    kServes,        // it has the next WAL, or no new WAL
+    kLacksWal,      // it has removed the next WAL
     kOtherHistory,  // the position is not in its WAL
   };
   Kind kind = Kind::kUnknown;
   std::string says;  // for people; empty if it serves
 };
 
-// `conninfo`: the receiver's. `timeline`, `position`: the end of the standby's WAL. Uses no slot and confirms nothing.
+// `conninfo`: the WAL receiver's. `timeline`, `position`: the end of the standby's WAL. Uses no slot and acknowledges
+// nothing.
 asio::awaitable<UpstreamAnswer> probe_upstream(Conninfo conninfo, model::Timeline timeline, model::Lsn position,
                                                Deadline deadline);
 

@@ -111,7 +111,7 @@ FileResult mark_rewinding(const std::string& data_directory) {
 FileResult unmark_rewinding(const std::string& data_directory) {
   if (::removexattr(data_directory.c_str(), kRewindAttribute) != 0 && errno != ENODATA && errno != ENOTSUP &&
       errno != ENOENT) {
-    return failed("remove the attribute of an unfinished rewind from", data_directory,
+    return failed("remove the unfinished-rewind attribute from", data_directory,
                   std::error_code(errno, std::generic_category()));
   }
   return remove_file(rewind_file(data_directory));

@@ -60,8 +60,8 @@ std::string probe_in(const std::string& directory, Holds holds) {
   return directory + (holds == Holds::kWal ? "/matriarch.probe" : "/pgsql_tmp.matriarch.probe");
 }
 
-// No copy takes these files along. A named one takes no room that may be missing; but DROP TABLESPACE fails for a file
-// that it does not know.
+// No base backup includes these files. A named probe file needs no new disk space, which may be lacking. But DROP
+// TABLESPACE fails on a file that it does not know, so a tablespace gets an unnamed one.
 system::Fd open_probe(const std::string& directory, Holds holds) {
   if (holds == Holds::kTablespace) return system::Fd(::open(directory.c_str(), O_WRONLY | O_TMPFILE | O_CLOEXEC, 0600));
   return system::Fd(::open(probe_in(directory, holds).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
@@ -74,10 +74,10 @@ model::Troubles write_a_block(const std::string& directory, Holds holds) {
       fd && ::pwrite(fd.get(), block.data(), block.size(), 0) == std::ssize(block) && ::fdatasync(fd.get()) == 0;
   const int why = is_written ? error_of_new_file(directory) : errno;
   if (is_written && why != EDQUOT) return {};
-  const std::string says = fmt::format("{} cannot be written: {}", directory, std::generic_category().message(why));
+  const std::string says = fmt::format("cannot write to {}: {}", directory, std::generic_category().message(why));
   if (why == EIO || why == EROFS) return {{TroubleKind::kDiskFails, says}};
   if (why == EDQUOT) return {{kind_if_full(holds, TroubleKind::kDiskFull), says}};
-  // Not every file system has files without a name, and a tablespace may be dropped just now.
+  // Not every file system supports O_TMPFILE, and a tablespace may be being dropped.
   if (why == ENOSPC || holds == Holds::kTablespace) return {};
   return {{TroubleKind::kDiskUnknown, says}};
 }
@@ -109,7 +109,8 @@ void with_spare_inodes(const std::string& data_directory, const std::function<vo
                                                    {data_directory + "/pg_wal", Holds::kWal}};
   std::erase_if(spent, [](const auto& one) { return ::unlink(probe_in(one.first, one.second).c_str()) != 0; });
   write();
-  for (const auto& [directory, holds] : spent) open_probe(directory, holds);  // else the next look tries again
+  // if this fails, the next check tries again
+  for (const auto& [directory, holds] : spent) open_probe(directory, holds);
 }
 
 FileSystemLook look_at_file_system(const std::string& directory, Holds holds) {
@@ -128,8 +129,8 @@ model::Troubles look_at_config_file(const std::string& file) {
     const auto space = system::disk_space(directory);
     why = space && space->bytes.size > 0 && space->bytes.available == 0 ? ENOSPC : 0;
   }
-  const std::string says = fmt::format("{} cannot be written, where {} is: {}", directory, target.filename().string(),
-                                       std::generic_category().message(why));
+  const std::string says = fmt::format("cannot write to {}, which contains {}: {}", directory,
+                                       target.filename().string(), std::generic_category().message(why));
   if (why == EIO || why == EROFS) return {{TroubleKind::kDiskFails, says}};
   if (why != ENOSPC && why != EDQUOT) return {};
   return {{has_spare(target) ? TroubleKind::kConfigDiskFull : TroubleKind::kDiskFull, says}};
@@ -144,9 +145,9 @@ bool are_on_two_devices(const std::string& one, const std::string& other) {
 FileSystemLook SharedMemoryWatch::look(pid_t postmaster, bool sessions_need_it) {
   if (file_.empty() || is_removed(file_)) file_ = shared_memory_file_of(postmaster);  // a crash makes a new one
   const bool is_missing = !file_.empty() && is_removed(file_);
-  // It takes two looks: the postmaster may be removing it itself.
+  // It must be missing in two checks, because the postmaster itself may be removing it.
   if (std::exchange(was_missing_, is_missing) && is_missing && sessions_need_it)
-    return {{{TroubleKind::kSharedMemoryLost, file_ + " was removed, so that no session can begin"}}};
+    return {{{TroubleKind::kSharedMemoryLost, file_ + " was removed, so no new session can start"}}};
   if (file_.empty()) return {};
   return {look_at_file_system(std::string(kSharedMemory), Holds::kSharedMemory).troubles};
 }

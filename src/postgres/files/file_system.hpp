@@ -1,4 +1,4 @@
-// One look at a file system that the server writes to: room, inodes and errors. It hangs if the disk does.
+// One check of a file system that the server writes to: disk space, inodes and errors. It hangs if the disk does.
 #pragma once
 
 #include <sys/types.h>
@@ -13,12 +13,12 @@
 
 namespace matriarch::postgres {
 
-// With less room a server does not write for long: a promotion alone takes a new file of WAL.
+// With less space a server cannot write for long: a promotion alone takes a new WAL file.
 inline constexpr std::uint64_t kLeastFreeBytes = 32 << 20;
 
 struct FileSystemLook {
   model::Troubles troubles = {};
-  int used = 0;  // percent, of room or inodes
+  int used = 0;  // percent, of space or inodes
   std::vector<model::DiskRoom> disks = {};
   void add(const FileSystemLook& other);
 };
@@ -26,17 +26,17 @@ struct FileSystemLook {
 enum class Holds { kData, kWal, kTablespace, kSharedMemory };
 FileSystemLook look_at_file_system(const std::string& directory, Holds holds);
 
-// Whether a file that the agent must replace in a failover can be replaced. On a full disk its spare (spare_files.hpp)
-// leaves the member impaired, and without one it is unfit.
+// Whether a file that the agent must replace in a failover can be replaced. On a full disk, the member is impaired if
+// the file has a spare (spare_files.hpp), and unfit if it has none.
 model::Troubles look_at_config_file(const std::string& file);
 
-// Runs `write`, which replaces a file, with the inodes that the looks at data and WAL hold in reserve.
+// Runs `write`, which replaces a file, after freeing the inodes of the probe files in the data and WAL directories.
 void with_spare_inodes(const std::string& data_directory, const std::function<void()>& write);
 
 bool are_on_two_devices(const std::string& one, const std::string& other);
 
-// The files in /dev/shm by which a server's processes share memory. Somebody may remove them, as systemd's RemoveIPC
-// does; from PostgreSQL 15 on no session begins then.
+// The files in /dev/shm through which a server's processes share memory. Something may remove them, as systemd's
+// RemoveIPC does. From PostgreSQL 15 on, no session can begin after that.
 class SharedMemoryWatch {
  public:
   FileSystemLook look(pid_t postmaster, bool sessions_need_it);

@@ -57,7 +57,7 @@ KeptWal keep_wal(const fs::path& data, const model::HistoryLine& fork, model::Ls
   const std::vector<fs::path> files = wal_between(data, fork, end);
   KeptWal kept{data / kKeptFiles / fmt::format("wal-{}-{:X}", fork.timeline.value, fork.lsn.value)};
   model::must(system::make_private_directory(data / kKeptFiles));
-  remove_ours(kept.directory);  // of an attempt that failed
+  remove_ours(kept.directory);  // left by a failed attempt
   std::uintmax_t room = make_room(kept.directory, bytes_of(files));
   for (const fs::path& file : files) {
     if (fs::file_size(file) > room) break;

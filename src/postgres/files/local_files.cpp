@@ -26,7 +26,7 @@ bool has_data_below(const fs::path& entry) {
   });
 }
 
-// Extensions keep directories at the top, under names that cannot all be known. Their data must fit the server's.
+// Extensions keep directories at the top, under names that cannot all be known. Their data must match the server's.
 bool may_be_data_of_extension(const fs::path& path) {
   constexpr std::array kOfKeysAndArchives{".keytab", ".key", ".der", ".crt", ".cer", ".crl", ".p12", ".pfx",
                                           ".jks",    ".gpg", ".gz",  ".zst", ".xz",  ".tar", ".dump"};
@@ -47,11 +47,11 @@ void leave_copy(const fs::path& original, const fs::path& copy) {
     fs::create_directory(copy, failed);
     for (const fs::path& entry : entries_in(original)) {
       if (!may_be_data_of_extension(entry))
-        leave_copy(entry, copy / entry.filename());  // it would pass for the source's
+        leave_copy(entry, copy / entry.filename());  // a copy of extension data would be mistaken for the source's
     }
   } else if (fs::file_size(original, failed) <= kLargest) {
     fs::copy_file(original, copy, failed);
-    // Only a key of root may be open to its group.
+    // Only a key that root owns may be readable by its group.
     fs::permissions(copy, fs::perms::group_all | fs::perms::others_all, fs::perm_options::remove, failed);
     fs::permissions(copy, fs::perms::owner_write, fs::perm_options::add, failed);
   } else if (fs::is_symlink(original, failed)) {
@@ -118,7 +118,7 @@ void take_from_source(const fs::path& of_source, const fs::path& own, const fs::
     return;
   for (const fs::path& entry : entries_in(of_source)) {
     const fs::path there = own / entry.filename();
-    // One that cannot be kept stays where it is.
+    // A file that cannot be moved to the kept files stays where it is.
     if (may_be_data_of_extension(there)) (void)keep_replaced_file(data, there);
     take_from_source(entry, there, data);
   }
@@ -146,8 +146,9 @@ FileResult shelter_local_files(const std::string& data_directory, bool leaves_co
     }
   }
   if (left.empty()) return {};
-  return std::unexpected(fmt::format("the member's own {} in {} stay in the way of the replica method: {}",
-                                     fmt::join(left, ", "), data.string(), why));
+  return std::unexpected(
+      fmt::format("could not move this member's own files ({}) out of {} before running the replica method: {}",
+                  fmt::join(left, ", "), data.string(), why));
 }
 
 FileResult bring_site_files_back(const std::string& data_directory) {
@@ -165,8 +166,8 @@ FileResult bring_site_files_back(const std::string& data_directory) {
   }
   std::error_code failed;
   if (fs::remove(shelter, failed)) return {};
-  return std::unexpected(
-      fmt::format("files of this member stay in {}: {}", shelter.string(), why.empty() ? failed.message() : why));
+  return std::unexpected(fmt::format("could not move this member's own files back from {}: {}", shelter.string(),
+                                     why.empty() ? failed.message() : why));
 }
 
 }  // namespace matriarch::postgres

@@ -15,7 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The control file takes this name when a removal begins, and goes last: a rename works on a full disk, too.
+// The control file is renamed to this when a removal begins, and is removed last. A rename works on a full disk too.
 constexpr const char* kRemovalFile = "matriarch.removing";
 
 bool is_ours_in_wal(const fs::path& entry) {
@@ -32,10 +32,10 @@ void move_aside(const fs::path& path, const std::string& suffix) {
 
 void remove_all_files_of_server(const fs::path& data) {
   if (const std::string obstacle = mount_in_the_way(data); !obstacle.empty()) throw model::Failure(obstacle);
-  // What has no control file, or cannot lose it, is removed all the same; only the end of an interrupted removal is
-  // then the operator's.
+  // Data whose control file is missing or cannot be renamed is removed anyway. The only cost is that the operator must
+  // finish an interrupted removal.
   (void)system::rename_durably(data.string() + kControlFile, data / kRemovalFile);
-  // A tablespace that cannot be removed must not keep the rest: the copy will name it.
+  // A tablespace that cannot be removed must not prevent removing the rest. The base backup will report it.
   (void)attempt([&] { remove_tablespaces(data); });
   forget_tablespaces(data);
   for (const fs::path& entry : entries_of(data / "pg_wal")) {
@@ -119,7 +119,7 @@ std::vector<fs::path> directories_of_version(const fs::path& tablespace, const s
   return found;
 }
 
-// Such a relation has a second file, of which PostgreSQL makes it anew.
+// An unlogged relation has an init fork, from which PostgreSQL recreates it.
 bool has_unlogged_rows(const fs::path& data) {
   constexpr std::string_view kEnding = "_init";
   constexpr auto kOptions =
@@ -144,8 +144,8 @@ bool has_unlogged_rows(const fs::path& data) {
 void remove_ours(const fs::path& path) {
   if (path.empty()) return;
   if (const auto mounts = mounts_below(path); !mounts.empty())
-    throw model::Failure(fmt::format("{} is not removed, because something is mounted at {}: unmount it", path.string(),
-                                     mounts.front().string()));
+    throw model::Failure(fmt::format("cannot remove {}, because a file system is mounted at {}: unmount it",
+                                     path.string(), mounts.front().string()));
   fs::remove_all(path);
 }
 

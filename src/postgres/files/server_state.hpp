@@ -1,4 +1,5 @@
-// The names at the top of a data directory that are the server's. All others are the site's, the configuration too.
+// The names at the top of a data directory that are the server's. All others are the user's, including the
+// configuration.
 #pragma once
 
 #include <algorithm>
@@ -33,7 +34,7 @@ inline bool is_server_state(std::string_view name) {
   return std::ranges::contains(kServerState, name);
 }
 
-// Of an entry of a tablespace, as in PG_15_202209061. A copy that somebody has made beside it has another name.
+// For an entry of a tablespace, such as PG_15_202209061. A copy that somebody has made next to it has another name.
 inline bool is_tablespace_of(std::string_view version, std::string_view name) {
   constexpr std::size_t kDigitsOfCatalogVersion = 9;
   const std::string first = "PG_" + std::string(version) + "_";
@@ -41,7 +42,7 @@ inline bool is_tablespace_of(std::string_view version, std::string_view name) {
          name.find_first_not_of("0123456789", first.size()) == std::string_view::npos;
 }
 
-// The mount points at and below that path, bind mounts included. Links are followed up to its last name.
+// The mount points at and below that path, including bind mounts. Links are followed, except in the last component.
 inline std::vector<std::filesystem::path> mounts_below(const std::filesystem::path& path) {
   const std::filesystem::path named = path.has_filename() ? path : path.parent_path();
   std::error_code has_none;
@@ -54,15 +55,15 @@ inline std::vector<std::filesystem::path> mounts_below(const std::filesystem::pa
   return below;
 }
 
-// Why the server's state cannot be replaced in that directory; empty: it can. A disk for pg_wal or pg_stat_tmp can
-// stay.
+// Why the server's state cannot be replaced in that directory; empty: it can. A mount at pg_wal or pg_stat_tmp is
+// allowed.
 inline std::string mount_in_the_way(const std::filesystem::path& data) {
   for (const std::filesystem::path& mount : mounts_below(data)) {
     const std::filesystem::path inside = mount.lexically_relative(data);
     if (is_server_state(inside.begin()->native()) && inside != "pg_wal" && inside != "pg_stat_tmp")
       return mount.string() +
-             " is a mount point among PostgreSQL's own files: move its content to the data directory's disk, or into a "
-             "tablespace";
+             " is a mount point among PostgreSQL's own files: move its contents to the file system of the data "
+             "directory, or into a tablespace";
   }
   return {};
 }

@@ -69,13 +69,13 @@ FileResult discard_aside(const std::string& data_directory) {
 
 model::Result<std::string, std::string> settle_interrupted_work(const std::string& data_directory) {
   const auto of_removal = [](const std::string& path) {
-    return [path] { return fmt::format("the removal of {} was interrupted: removed the rest", path); };
+    return [path] { return fmt::format("finished an interrupted removal of {}", path); };
   };
   const auto has_moved = settle_workplace(data_directory);
   if (!has_moved) return std::unexpected(has_moved.error());
   if (*has_moved) {
     return close_to_others(data_directory).transform([&] {
-      return fmt::format("a rewind or copy in {} was interrupted: moved its files to their places", data_directory);
+      return fmt::format("finished moving the files of an interrupted rewind or base backup into place in {}", data_directory);
     });
   }
   if (is_half_removed(data_directory)) return remove_data(data_directory).transform(of_removal(data_directory));
@@ -84,9 +84,7 @@ model::Result<std::string, std::string> settle_interrupted_work(const std::strin
   // Not put back: a method may go on writing from another host, and nothing tells how long ago this was.
   if (system::exists(aside + kControlFile)) {
     return fmt::format(
-        "{} holds the data from before a replacement that was interrupted: move it back while the service is stopped, "
-        "or remove it. "
-        "The next reinit by a replica method of your own removes it",
+        "{} holds the previous data, from before an interrupted reinitialization: move it back while the service is stopped, or remove it. The next reinit that uses a custom replica method removes it",
         aside);
   }
   return std::string();

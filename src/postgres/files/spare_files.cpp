@@ -27,11 +27,12 @@ system::SystemResult<void> allocate_spare(const std::string& file, mode_t mode) 
   const system::Fd current(::open(file.c_str(), O_WRONLY | O_CLOEXEC));
   const system::Fd spare(::open(spare_of(file).c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, mode));
   struct stat status{};
-  if (!current || !spare || ::fstat(current.get(), &status) != 0) return system::failed("open a spare of", file);
-  // The file too: it is the spare after an exchange.
+  if (!current || !spare || ::fstat(current.get(), &status) != 0)
+    return system::failed("open the spare file for", file);
+  // The file itself too, because it becomes the spare after an exchange.
   for (const system::Fd* one : {&spare, &current}) {
     if (::fallocate(one->get(), FALLOC_FL_KEEP_SIZE, 0, status.st_size + kSpaceToGrow) != 0)
-      return system::failed("allocate a spare of", file);
+      return system::failed("allocate the spare file for", file);
   }
   return {};
 }

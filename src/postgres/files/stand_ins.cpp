@@ -17,7 +17,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// PostgreSQL passes over lines that begin like this one.
+// PostgreSQL skips comment lines. Stand-ins are recognized by this exact text.
 constexpr std::string_view kContent = "# Matriarch: this timeline was begun by a server that was not heard from\n";
 
 std::string path_of(const std::string& data_directory, model::Timeline timeline) {
@@ -35,7 +35,7 @@ std::vector<model::Timeline> history_files(const std::string& data_directory) {
 }
 
 bool is_stand_in(const std::string& path) {
-  const auto content = system::read_file(path, kContent.size());  // a true one is longer, or says something else
+  const auto content = system::read_file(path, kContent.size());  // a real history file is longer, or differs
   return content && *content == kContent;
 }
 

@@ -20,7 +20,8 @@
 namespace matriarch::postgres {
 namespace {
 
-// Its state is "tables", "empty" or "incomplete". One that is empty may be for temporary files, and wiped at each boot.
+// Its state is "tables", "empty" or "incomplete". An empty tablespace may be for temporary files, and wiped at each
+// boot.
 struct NotedTablespace {
   std::string state;
   ino_t inode = 0;
@@ -42,7 +43,8 @@ TablespaceRecord read_tablespace_record(const std::string& data_directory) {
 
 constexpr const char* kStamp = "pgsql_tmp.matriarch.stamp.";
 
-// Beside the server's own directory, in which DROP TABLESPACE bears no stranger. Another cluster may share the place.
+// Next to the server's own directory, because DROP TABLESPACE tolerates no unknown file inside it. Another cluster may
+// share the location.
 std::string stamp_in_tablespace(const std::string& data_directory, const std::string& link) {
   return fmt::format("{0}/pg_tblspc/{1}/{2}{1}", data_directory, link, kStamp);
 }
@@ -67,16 +69,16 @@ bool write_stamp(const std::string& path, std::uint64_t stamp) {
          ::fdatasync(file.get()) == 0 && (!is_new || system::sync_path(std::filesystem::path(path).parent_path()));
 }
 
-// The tablespace comes first, so that it is never behind by a crash. If a write fails, both stay true.
+// The tablespace's stamp is written first, so that a crash never leaves it behind. If a write fails, both stay valid.
 void advance_stamps(const std::string& data_directory, const std::string& link) {
   std::error_code is_gone;
-  if (!std::filesystem::is_symlink(data_directory + "/pg_tblspc/" + link, is_gone)) return;  // it lies with the data
+  if (!std::filesystem::is_symlink(data_directory + "/pg_tblspc/" + link, is_gone)) return;  // an in-place tablespace
   const std::string there = stamp_in_tablespace(data_directory, link), here = stamp_in_data(data_directory, link);
   const std::uint64_t next = std::max(read_stamp(there), read_stamp(here)) + 1;
   if (write_stamp(there, next)) write_stamp(here, next);
 }
 
-// One that stays in a tablespace is passed by the next.
+// A stamp that stays in a tablespace is harmless: the next stamp is higher.
 void remove_stamps(const std::string& data_directory, const std::string& link, const std::filesystem::path& location) {
   std::error_code stays;
   std::filesystem::remove(stamp_in_data(data_directory, link), stays);
@@ -92,13 +94,13 @@ bool has_gone_back(const std::string& data_directory, const std::string& link, b
 
 model::Trouble trouble_of(const std::string& data_directory, const std::string& link, const std::string& state) {
   return {model::TroubleKind::kTablespaceMissing,
-          fmt::format(
-              "the tablespace {}/pg_tblspc/{} {}", data_directory, link,
-              state == "tables" ? "is missing, or closed to PostgreSQL" : "was missing or older, and may lack files")};
+          fmt::format("the tablespace {}/pg_tblspc/{} {}", data_directory, link,
+                      state == "tables" ? "is missing, or not accessible to PostgreSQL"
+                                        : "was missing or outdated, and may lack files")};
 }
 
-// Behind a tablespace that hangs, commits to other tables may go on. So it has twice the time of the other disks, and
-// one without tables never counts as stalled.
+// While a tablespace hangs, commits to other tables may continue. So it gets twice the timeout of the other disks, and
+// a tablespace without tables never counts as stalled.
 model::Troubles trouble_of_long_look(const std::string& data_directory, std::chrono::steady_clock::duration time,
                                      model::Milliseconds patience) {
   if (time < (patience.count() > 0 ? patience : model::Milliseconds(30'000))) return {};
@@ -106,7 +108,7 @@ model::Troubles trouble_of_long_look(const std::string& data_directory, std::chr
                                                    [](const auto& noted) { return noted.second.state != "empty"; });
   const bool stalls = patience.count() > 0 && time >= 2 * patience && may_have_tables;
   return {{stalls ? model::TroubleKind::kDiskStalled : model::TroubleKind::kDiskHangs,
-           fmt::format("a tablespace in {}/pg_tblspc does not answer", data_directory)}};
+           fmt::format("a tablespace in {}/pg_tblspc does not respond", data_directory)}};
 }
 
 bool is_all_digits(const std::filesystem::path& path) {
@@ -126,10 +128,10 @@ bool has_tables(const std::filesystem::path& directory) {
 
 struct TablespaceWatch::Shared {
   std::mutex mutex;
-  std::optional<std::chrono::steady_clock::time_point> began_at;  // the look under way
+  std::optional<std::chrono::steady_clock::time_point> began_at;  // of the running check
   FileSystemLook found;
 
-  // Of the thread that looks.
+  // Used only by the checking thread.
   struct Known {
     ino_t inode = 0;  // while it was there
     int misses = 0;   // in a row; one may be DROP TABLESPACE at work
@@ -159,7 +161,7 @@ struct TablespaceWatch::Shared {
       known[link].location =
           std::filesystem::read_symlink(fmt::format("{}/pg_tblspc/{}", data_directory, link), is_no_link);
       text += fmt::format("{} {} {}\n", link, state, noted.inode);
-      // Temporary files may fill one for a moment, and on any member.
+      // Temporary files may fill a tablespace without tables for a moment, and on any member.
       if (seen.has_tables && are_on_two_devices(data_directory, seen.directory))
         last.add(look_at_file_system(seen.directory, Holds::kTablespace));
       if (state == "empty" || (state == "tables" && known[link].misses < 2)) continue;
@@ -171,8 +173,8 @@ struct TablespaceWatch::Shared {
     if (record == before) return last;
     const auto written = system::write_atomically(tablespace_record_in(data_directory), text);
     if (!written) {
-      last.troubles.push_back(
-          {model::TroubleKind::kDiskUnknown, "the tablespaces cannot be noted: " + written.error().message()});
+      last.troubles.push_back({model::TroubleKind::kDiskUnknown,
+                               "could not record the state of the tablespaces: " + written.error().message()});
     }
     return last;
   }
@@ -209,10 +211,10 @@ std::string missing_tablespace(const std::string& data_directory) {
                           has_gone_back(data_directory, link, seen.inode != record[link].inode);
     if (!is_older && (is_there || state != "tables")) continue;
     return fmt::format(
-        "the tablespace {}/pg_tblspc/{} {}: mount its disk. If that is lost, reinit this member; or, to start {}, "
-        "remove {}",
-        data_directory, link, is_older ? "is an older copy" : "is missing, or closed to PostgreSQL",
-        is_older ? "with those tables as they were" : "without those tables", tablespace_record_in(data_directory));
+        "the tablespace {}/pg_tblspc/{} {}: mount its disk. If the disk is lost, reinitialize this member; or, to "
+        "start {}, remove {}",
+        data_directory, link, is_older ? "is an outdated copy" : "is missing, or not accessible to PostgreSQL",
+        is_older ? "with the outdated tables" : "without those tables", tablespace_record_in(data_directory));
   }
   return {};
 }
@@ -238,7 +240,7 @@ FileSystemLook TablespaceWatch::look(const std::string& data_directory, bool is_
   }
   std::error_code none;
   if (shared_->known.empty() && std::filesystem::is_empty(data_directory + "/pg_tblspc", none)) return {};
-  // Until the first look has ended, what was known before a restart holds.
+  // Until the first check has ended, what was known before a restart holds.
   for (const auto& [link, noted] :
        shared_->known.empty() ? read_tablespace_record(data_directory) : TablespaceRecord()) {
     if (noted.state == "incomplete") shared_->found = {{trouble_of(data_directory, link, noted.state)}};
@@ -252,7 +254,7 @@ FileSystemLook TablespaceWatch::look(const std::string& data_directory, bool is_
     }).detach();
     shared_->began_at = now;
   } catch (const std::system_error&) {
-    return shared_->found;  // no thread is to be had now: the next look tries again
+    return shared_->found;  // no thread is available: the next check tries again
   }
   return shared_->found;
 }

@@ -1,7 +1,7 @@
-// Whether the tablespaces of a data directory are there. A server runs on without one, as when its disk is not mounted,
-// and its replay makes the directory anew, without the files. So what each held is kept in a file of the data
-// directory, which no copy takes along. A number that grows with each look is written to both, and shows a disk that
-// has come back from a snapshot.
+// Whether the tablespaces of a data directory are present. A server keeps running without one, as when its disk is not
+// mounted, and its replay recreates the directory without the files. So the state of each tablespace is recorded in a
+// file of the data directory, which no base backup includes. A counter that grows with each check is written to both
+// places, and reveals a disk that has been restored from a snapshot.
 #pragma once
 
 #include <sys/types.h>
@@ -16,7 +16,7 @@
 namespace matriarch::postgres {
 
 struct SeenTablespace {
-  ino_t inode = 0;  // of the server's directory there; 0: it cannot use one
+  ino_t inode = 0;  // of the server's directory there; 0: it has no usable one
   bool has_tables = false;
   std::string directory = {};
 };
@@ -26,15 +26,15 @@ std::map<std::string, SeenTablespace> look_at_tablespaces(const std::string& dat
 // Why no WAL may be replayed there now. Empty: it may.
 std::string missing_tablespace(const std::string& data_directory);
 
-// Their content has been replaced, or is about to be.
+// To be called when their content has been replaced, or is about to be.
 void forget_tablespaces(const std::string& data_directory);
 
-// Watches them during one run of a server. It looks on a thread of its own: a mount that hangs must not hide what is
-// wrong with the other disks.
+// Watches the tablespaces during one run of a server. It checks on its own thread, because a mount that hangs must not
+// hide faults of the other disks.
 class TablespaceWatch {
  public:
   TablespaceWatch();
-  // Begins the next look, and tells what those before have found. `patience`: storage_stall_after.
+  // Starts the next check, and returns what earlier checks have found. `patience`: storage_stall_after.
   FileSystemLook look(const std::string& data_directory, bool is_standby, model::Milliseconds patience) const;
 
   struct Shared;

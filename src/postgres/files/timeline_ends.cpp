@@ -59,8 +59,8 @@ FileResult copy_segment(const std::string& source, const std::string& target, st
   return system::rename_durably(temporary, target).transform_error(&system::SystemError::message);
 }
 
-// Marks a file that we make as archived, since it has only the beginning. The archive has, or gets, the whole file from
-// the server that was on that timeline.
+// Marks a file that we create as archived, since it has only the beginning. The archive has, or will get, the complete
+// file from the server that was on that timeline.
 FileResult keep_from_archive(const std::string& wal, const std::string& name) {
   const std::string path = fmt::format("{}/archive_status/{}.done", wal, name);
   if (!system::Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600))) {
@@ -69,7 +69,7 @@ FileResult keep_from_archive(const std::string& wal, const std::string& name) {
   return {};
 }
 
-// Of the headers of pages, in xlog_internal.h: xlp_pageaddr, and xlp_xlog_blcksz of a file's first one.
+// Offsets in page headers (xlog_internal.h): xlp_pageaddr, and xlp_xlog_blcksz in a file's first page.
 constexpr std::uint64_t kPageAddressAt = 8, kPageSizeAt = 36;
 
 template <typename Number>
@@ -89,7 +89,7 @@ FileResult complete_beginning(const std::string& hidden, const std::string& begu
     while (page > 0 && at < length && number_in<std::uint64_t>(file, at + kPageAddressAt) == address + at) at += page;
     return std::min(at, length);
   };
-  // A WAL sender cuts between pages, so the last one says whether all is there.
+  // A WAL sender splits at page boundaries, so the last page shows whether everything has arrived.
   if (page == 0 || written_from(to, (length - 1) / page * page) == length) return {};
   const std::uint64_t received = written_from(to, 0);
   std::uint64_t held = written_from(from, 0);
@@ -161,7 +161,7 @@ model::Result<std::vector<std::string>> restore_timeline_ends(const std::string&
   const auto history = read_history_file(data_directory, timeline).lines;
   std::vector<std::string> made;
   if (size == 0 || history.size() < 2) return made;
-  // The newest first: what is made of one may be needed for the one before it.
+  // The newest first, because a recreated file may be the source for the one before it.
   model::Timeline after = timeline;
   for (std::size_t i = history.size() - 1; i > 0; after = history[i].timeline, --i) {
     const auto& ended = history[i];

@@ -1,4 +1,5 @@
-// The WAL file in which one timeline ends and the next begins. Each has its own, and up to that point they are equal.
+// The WAL file in which one timeline ends and the next begins. Each timeline has its own version of that file, and the
+// two are equal up to the switch point.
 #pragma once
 
 #include <string>
@@ -12,26 +13,26 @@ namespace matriarch::postgres {
 std::uint64_t segment_size(const std::string& wal);
 
 // A promoted server that archives renames the file in which it leaves the old timeline to NAME.partial
-// (CleanupAfterArchiveRecovery). When the old timeline had begun in that very file, a standby that is still on the one
-// before it is sent to that name by the server (WalSndSegmentOpen), is told that the file "has already been removed",
-// and needs a new copy.
+// (CleanupAfterArchiveRecovery). If the old timeline began in that same file, the server looks for the original name on
+// behalf of a standby that is still on the timeline before (WalSndSegmentOpen). That standby is told that the file "has
+// already been removed", and must be reinitialized.
 //
-// Makes the missing ones again, of a primary on this timeline. The names of those that were made.
+// Recreates the missing files, for a primary on this timeline. Returns their names.
 model::Result<std::vector<std::string>> restore_timeline_ends(const std::string& data_directory,
                                                               model::Timeline timeline);
 
-// A standby receives the first file of a new timeline from its beginning, and reads only that one from then on
-// (XLogFileReadAnyTLI). If the new primary is lost meanwhile, the part that has come hides the old timeline's file: a
-// promotion panics, and recovery ends early, without commits that this standby had confirmed.
+// A standby receives the first file of a new timeline from its beginning, and reads only that file from then on
+// (XLogFileReadAnyTLI). If the new primary fails meanwhile, the part that has arrived hides the old timeline's file: a
+// promotion panics, and recovery ends early, without commits that this standby had acknowledged.
 //
-// Completes such files from those that they hide, also beside a running standby: its receiver would write the same.
-// `above`: the timeline of the last checkpoint.
+// Completes such files from those that they hide. That is safe while the standby runs, since its WAL receiver would
+// write the same bytes. `above`: the timeline of the last checkpoint.
 FileResult complete_timeline_beginnings(const std::string& data_directory, model::Timeline above);
 
-// A standby whose WAL ends with a file, inside a record that the next timeline does not have, waits for the rest of
-// that record, and nobody can send it. If it has `replayed` exactly to a switch point, and the old timeline's file is
-// written to its end, this makes the new one's as a promotion does: the server then reads that one. For a stopped
-// standby; nothing is removed.
+// If a standby's WAL ends at a file boundary, inside a record that the next timeline does not have, the standby waits
+// for the rest of that record, and no server can send it. If it has `replayed` exactly to a switch point, and the old
+// timeline's file is written to its end, this creates the new timeline's file as a promotion does. The server then
+// reads that file. For a stopped standby; nothing is removed.
 FileResult hide_abandoned_wal(const std::string& data_directory, model::Timeline above, model::Lsn replayed);
 
 }  // namespace matriarch::postgres

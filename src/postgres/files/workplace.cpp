@@ -17,8 +17,8 @@ namespace {
 namespace fs = std::filesystem;
 using IsOurs = std::function<bool(const std::string& name)>;
 
-// In the data directory, a workplace has the second name while it is made or filled, and is of no worth then. Under the
-// first it holds the data.
+// In the data directory, a workplace is named kUnfinished while it is created or filled, and is worthless then. Named
+// kWork, it holds the data.
 constexpr const char *kWork = ".matriarch-work", *kUnfinished = ".clone";
 constexpr std::string_view kOwnConfiguration = "# Tells pg_rewind the restore_command.\n";
 
@@ -26,7 +26,7 @@ IsOurs of_version(const std::string& version) {
   return [version](const std::string& name) { return is_tablespace_of(version, name); };
 }
 
-// As it is written, for pg_tablespace_location() shows that.
+// The target as it is written, without resolving further links, because pg_tablespace_location() shows that.
 fs::path target_of(const fs::path& link) {
   const fs::path target = (link.parent_path() / fs::read_symlink(link)).lexically_normal();
   return target.has_filename() ? target : target.parent_path();
@@ -44,9 +44,9 @@ void lend(const fs::path& home, const IsOurs& is_ours) {
   }
 }
 
-// Never over a file that is there. The control file goes last, since without it a directory is no cluster's.
+// Never overwrites a file. The control file is moved last, since a directory without it is not a cluster.
 void take_back(const fs::path& work, const fs::path& home, const IsOurs& is_ours) {
-  if (!fs::exists(work)) return;  // its disk is away: the links in `home` will still lead to the files
+  if (!fs::exists(work)) return;  // its disk is not mounted: the links in `home` will still lead to the files
   std::vector<fs::path> entries = entries_of(work);
   std::ranges::partition(entries, [](const fs::path& entry) { return entry.filename() != "global"; });
   for (const fs::path& entry : entries_of(home)) {
@@ -57,19 +57,21 @@ void take_back(const fs::path& work, const fs::path& home, const IsOurs& is_ours
     if (!is_ours(entry.filename())) continue;
     if (is_lent(place)) fs::remove(place);
     if (is_there(place) && fs::is_directory(entry) && !fs::is_empty(place))
-      throw model::Failure(fmt::format("{} is in the way of {}: move it away", place.string(), entry.string()));
+      throw model::Failure(
+          fmt::format("cannot move {1} into place, because {0} exists and is not empty: move that elsewhere",
+                      place.string(), entry.string()));
     fs::rename(entry, place);
   }
   model::must(system::sync_path(home));
 }
 
-// What a hidden directory has besides lent files is a copy that was not finished.
+// Whatever a hidden directory contains besides lent files is an unfinished copy.
 void remove_work_in(const fs::path& home) {
   take_back(home / kWork, home, [&](const std::string& name) { return is_lent(home / name); });
   remove_ours(home / kWork);
 }
 
-// An empty hidden directory in that place.
+// Creates an empty hidden directory in `home`.
 fs::path make_work_in(const fs::path& home, const fs::path& like) {
   remove_work_in(home);
   model::must(system::make_private_directory(home));
@@ -82,12 +84,13 @@ void require_free(const fs::path& location, const fs::path& data, const std::str
   const auto is_it = [&](const auto& link) { return link.second == real_path(location); };
   if (there.empty() || std::ranges::any_of(links_of(data), is_it)) return;
   throw model::Failure(
-      fmt::format("{} does not belong to the data in {}, and the source has a tablespace there. If no server uses it, "
-                  "move it away",
+      fmt::format("{} does not belong to the data in {}, but the source has a tablespace in that location. If no "
+                  "server uses that directory, move it elsewhere",
                   there.front().string(), data.string()));
 }
 
-// `link` is in the workplace, and `own` its counterpart in the data directory. Returns the directory that can go now.
+// `link` is in the workplace, and `own` is its counterpart in the data directory. Returns the directory that can now be
+// removed.
 fs::path take_back_behind(const fs::path& link, const fs::path& own, const IsOurs& is_ours) {
   const fs::path work = target_of(link), home = work.filename() == kWork ? work.parent_path() : work;
   if (home != work) take_back(work, home, is_ours);
@@ -143,9 +146,9 @@ void leave(const fs::path& data) {
   if (!fs::exists(work)) return;
   std::vector<fs::path> spent = take_back_tablespaces(data);
   spent.push_back(take_back_wal(data));
-  // The work under way at a source of an earlier release, or at one whose copy was cut short just now.
+  // These come from a source that runs an earlier release and is at work, or whose own copy has just been interrupted.
   for (const char* name : {kUnfinished, kWork, kCopyOwed}) remove_ours(work / name);
-  // At once: a tablespace whose link lacks here counts as dropped.
+  // Removed atomically, by a rename: a tablespace whose link is missing here counts as dropped.
   if (fs::exists(work / "pg_tblspc")) fs::rename(work / "pg_tblspc", work / kUnfinished);
   remove_ours(work / kUnfinished);
   remove_ours(work / "pg_wal");
@@ -153,7 +156,7 @@ void leave(const fs::path& data) {
   if (system::read_file(work / "postgresql.conf", 1U << 16U).value_or("").starts_with(kOwnConfiguration))
     fs::remove(work / "postgresql.conf");
   for (const fs::path& entry : entries_of(work)) {
-    // pg_rewind leaves such names out only below the top, so it has brought the notes of the source's agent.
+    // pg_rewind skips such names only below the top level, so it has copied the state files of the source's agent.
     const std::string name = entry.filename();
     if (!is_replaced_by_rewind(name) && !name.starts_with("pgsql_tmp")) take_from_source(entry, data / name, data);
   }
@@ -199,7 +202,7 @@ void enter(const fs::path& data, const Tablespaces& of_source, const std::string
   });
 }
 
-// Its links tell where it has left the rest; but pg_basebackup makes those to tablespaces last.
+// The copy's links show where the rest of it is, but pg_basebackup creates the links to tablespaces last.
 void remove_unfinished_copy(const fs::path& data) {
   if (!fs::exists(data / kUnfinished)) return;
   for (const auto& [link, place] : links_of(data / kUnfinished)) {
@@ -247,7 +250,7 @@ model::Result<CopyPlan, std::string> prepare_copy(const std::string& data_direct
     plan = {.target = data / kUnfinished, .has_made_data_directory = !fs::exists(data)};
     remove_unfinished_copy(data);
     model::must(system::make_private_directory(plan.target));
-    // For a source that does not tell its tablespaces.
+    // For a source that does not report its tablespaces.
     for (const fs::path& link : wishes.locations.empty() ? entries_of(data / "pg_tblspc") : std::vector<fs::path>()) {
       if (fs::is_symlink(link)) wishes.locations.emplace(target_of(link), target_of(link));
     }
@@ -265,7 +268,7 @@ model::Result<CopyPlan, std::string> prepare_copy(const std::string& data_direct
 bool has_room_for_second_copy(const std::string& data_directory) {
   std::map<std::string, std::pair<fs::path, std::uintmax_t>> by_disk;
   add_bytes(fs::path(data_directory) / "base", by_disk);
-  // What cannot be read is not counted: the copy finds out by itself.
+  // What cannot be read is not counted: the copy will run into that error itself.
   (void)attempt([&] {
     for (const auto& [link, place] : links_of(data_directory)) {
       for (const fs::path& own : directories_of_version(place, major_version_in(data_directory)))
@@ -283,7 +286,7 @@ FileResult finish_copy(const CopyPlan& plan, const std::string& data_directory) 
       const fs::path data = real_path(data_directory);
       model::must(system::rename_durably(plan.target, data / kWork));
       leave(data);
-      // Those that the source turned out not to have.
+      // The tablespaces that the source turned out not to have.
       for (const auto& moved : plan.moved_tablespaces) remove_ours(moved.second);
     });
   });
@@ -305,7 +308,7 @@ model::Result<bool, std::string> settle_workplace(const std::string& data_direct
   bool was_there = false;
   const FileResult settled = attempt([&] {
     const fs::path data = data_directory;
-    // Release 0.4.0 moved a finished copy up from where it had grown.
+    // Release 0.4.0 moved a finished copy directly from kUnfinished to the data directory.
     if (fs::exists(data / kUnfinished / "global/pg_control") && !is_there(data / "global") &&
         look_at(data).state == model::DataDirectory::kPresent)
       fs::rename(data / kUnfinished, data / kWork);

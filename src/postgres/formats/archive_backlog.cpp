@@ -12,12 +12,12 @@ model::Lsn segment_start(const WalFiles& wal, model::Lsn lsn) {
   return {lsn.value - lsn.value % wal.segment_size};
 }
 
-// The one that began where line `at` of the history ends.
+// The timeline that began where line `at` of the history ends.
 model::Timeline timeline_after(const model::HistoryFile& history, std::size_t at) {
   return at + 1 < history.lines.size() ? history.lines[at + 1].timeline : history.timeline;
 }
 
-// Of a segment in which a timeline ends only the next timeline's file is complete.
+// For a segment in which a timeline ends, only the next timeline's file is complete.
 std::string complete_file_at(const WalFiles& wal, model::Lsn start) {
   const auto& lines = wal.history.lines;
   const auto filled =

@@ -1,7 +1,8 @@
 // Which files an archive may lack that the server's own archiver will never send. Pure.
 //
-// A standby marks what it receives as archived, so after a promotion nobody sends what the old primary had not. Nor
-// does anybody send the history files of skipped timelines, and a restore stops at the first number without one.
+// A standby marks the WAL that it receives as archived, so after a promotion no server archives what the old primary
+// had not. Nor does any server archive the history files of skipped timelines, and a restore stops at the first number
+// without one.
 #pragma once
 
 #include <cstdint>
@@ -18,35 +19,36 @@ struct WalFiles {
   std::uint64_t segment_size = 0;
   std::set<std::string> names;
   std::set<std::string> ready;     // of these, marked for the archiver
-  std::set<std::string> unmarked;  // neither for it nor as done
+  std::set<std::string> unmarked;  // marked neither as ready nor as done
   model::HistoryFile history;      // of the server's timeline
 };
 
 struct OwedFile {
   std::string name;
-  model::Lsn position;       // without it the archive is complete up to here at most
-  bool is_leftover = false;  // the archiver would get it, although the archive may be past it
+  model::Lsn position;       // without this file, the archive is complete at most up to here
+  bool is_leftover = false;  // the archiver would send it, although the archive may be past it
   int refusals = 0;          // by archive_command
   bool operator==(const OwedFile&) const = default;
 };
 
 struct Backlog {
   std::vector<OwedFile> files;        // in the order in which they are to be sent
-  std::string lost;                   // the newest WAL file that is owed too, and is not here; empty: none
+  std::string lost;                   // the newest owed WAL file that this node lacks; empty: none
   std::vector<std::string> withheld;  // what the archiver must not send
 };
 
-// What a new primary owes, its leftovers included, if the archive is known to be complete up to `archived`. 0: nothing
-// is known; then only the history files of skipped timelines are owed.
+// What a new primary has to archive, including its leftovers, if the archive is known to be complete up to `archived`.
+// 0: nothing is known, and only the history files of skipped timelines are owed.
 //
-// A standby has files without a mark: the last of its copy, those fetched for slots, and one whose stream broke off. A
-// checkpoint would hand them to the archiver, which stands still if archive_command refuses a file that is there. So
-// each is withheld or a leftover. The file in which a timeline ended, and any beyond it, is never sent.
+// A standby has files without an archive status: the last of its base backup, those fetched for slots, and one whose
+// stream broke off. A checkpoint would hand them to the archiver, which stalls if archive_command refuses a file that
+// is already archived. So each is either withheld or a leftover. The file in which a timeline ended, and any later file
+// of that timeline, is never sent.
 Backlog inherited_backlog(const WalFiles& wal, model::Lsn archived);
 
 // What a standby owes: files that are marked for the archiver, from its time as a primary or by pg_rewind, although the
-// leader is past them. Left so, they would block the archiver after a promotion, if archive_command refuses a file that
-// is there.
+// primary has archived past them. They would block the archiver after a promotion, if archive_command refuses a file
+// that is already archived.
 Backlog leftover_backlog(const WalFiles& wal, model::Lsn archived);
 
 // How far the archive is complete, for a primary whose WAL is flushed up to `flushed`.

@@ -10,13 +10,13 @@ namespace matriarch::postgres {
 
 std::string render_hba(const std::vector<std::string>& lines);
 
-// True if the file has the checksum line of render_hba(), and its rules no longer fit that.
+// True if the file has the checksum line of render_hba(), and its rules no longer match the checksum.
 bool was_edited(std::string_view present);
 
 struct OverwrittenHba {
   std::size_t lines = 0;    // rules that the new file lacks
-  bool is_by_hand = false;  // else the file has no checksum, and the configuration may have had them
-  std::string checksum;     // of its rules now
+  bool is_by_hand = false;  // false: the file has no checksum, and the rules may have been configured
+  std::string checksum;     // of its current rules
 };
 // What would be lost by writing `wanted` over `present`. Nothing: no rule, or only rules that the agent wrote itself.
 std::optional<OverwrittenHba> overwritten_rules(std::string_view present, std::string_view wanted);

@@ -18,7 +18,7 @@ std::string reserved_names(const model::Cluster& cluster, const std::string& bef
     const model::MemberName name{std::string(text)};
     const bool is_listed = cluster.roster.entries.contains(name) && !cluster.roster.has_removed(name);
     const model::Member* member = cluster.find(name);
-    // Only of a server that runs is it known how it streams.
+    // How a member streams is known only while its server runs.
     const bool is_away = member == nullptr ? is_listed || cluster.sync.is_voter(name) : !member->is_running();
     if (is_away) names.insert(name.text);
   }

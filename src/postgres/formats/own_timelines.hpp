@@ -1,8 +1,8 @@
 // When a member of a standby cluster must not read the archive of its own site.
 //
-// Two sites number their timelines apart from each other. One that was lost comes back, promotes and archives, under
-// names that the other site uses too. PostgreSQL prefers a file of the archive to the one in pg_wal and overwrites it,
-// and a promotion then begins its timeline behind a record that nobody else has.
+// Two sites number their timelines independently. A site that was down may come back, promote, and archive under names
+// that the other site uses too. PostgreSQL prefers a file of the archive to the one in pg_wal and overwrites that. A
+// promotion then begins its timeline after a record that no other server has.
 #pragma once
 
 #include "model/cluster.hpp"
@@ -24,7 +24,7 @@ struct ArchiveReader {
 bool is_shut_out_of_archive(const ArchiveReader& reader, const model::Cluster& cluster,
                             const model::Settings& settings);
 
-// A standby cluster of which nobody has said that its restore_command finds the other site's WAL.
+// True for a standby cluster without a restore_command that is declared to find the other site's WAL.
 bool follows_without_archive(const model::DynamicSettings& dynamic);
 
 }  // namespace matriarch::postgres

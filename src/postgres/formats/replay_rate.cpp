@@ -8,7 +8,7 @@ using model::Milliseconds;
 
 void ReplayRate::measure(const Sample& now) {
   constexpr Milliseconds kBetweenSamples{250}, kShortestWindow{500}, kWindow{10'000};
-  // It has replayed all that it had at the last sample, so it may have been idle since.
+  // The standby has replayed all that it had at the last sample, so it may have been idle since.
   if (!samples_.empty() && now.replayed >= samples_.back().received) *this = {};
   if (samples_.empty() && window_ == Milliseconds::zero()) busy_since_ = now.at;
   if (samples_.empty() || now.at >= samples_.back().at + kBetweenSamples) samples_.push_back(now);

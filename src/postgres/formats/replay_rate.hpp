@@ -1,7 +1,7 @@
 // Estimates how long a standby needs to replay the WAL that it has received.
 //
-// The rate is measured only while replay has work and nothing holds it up. So a recovery conflict, a pause and
-// recovery_min_apply_delay, all of which a promotion ends, count only with the WAL that they leave behind.
+// The rate is measured only while replay has work and nothing blocks it. So a recovery conflict, a pause and
+// recovery_min_apply_delay, all of which a promotion ends, count only through the backlog that they cause.
 #pragma once
 
 #include <deque>

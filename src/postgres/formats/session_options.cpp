@@ -12,7 +12,7 @@ struct SessionSetting {
   bool needs_superuser = false;
 };
 
-// synchronous_commit and password_encryption are left out on purpose: we read the site's choice from our session.
+// synchronous_commit and password_encryption are left out on purpose: we read the user's choice from our session.
 constexpr SessionSetting kSessionSettings[] = {
     // What a statement may do. A standby refuses serializable; libpq takes a read-only primary for a standby.
     {"role", "none"},
@@ -30,7 +30,7 @@ constexpr SessionSetting kSessionSettings[] = {
     {"standard_conforming_strings", "on"},
     {"array_nulls", "on"},
     {"transform_null_equals", "off"},
-    // How answers are written. SQL_ASCII asks for no conversion, so that none can fail.
+    // How results are formatted. SQL_ASCII asks for no conversion, so that none can fail.
     {"client_encoding", "SQL_ASCII"},
     {"client_min_messages", "notice"},
     {"DateStyle", "ISO,MDY"},
@@ -44,11 +44,11 @@ constexpr SessionSetting kSessionSettings[] = {
     {"max_parallel_workers_per_gather", "0"},
     {"work_mem", "4MB"},
     {"temp_tablespaces", ""},
-    // Code of others that runs at a login.
+    // Third-party code that runs when a session starts.
     {"local_preload_libraries", ""},
     {"session_preload_libraries", "", 0, true},
     {"event_triggers", "off", 170000, true},
-    // Our questions would head the statistics.
+    // Our queries would dominate the statistics.
     {"pg_stat_statements.track", "none", 0, true},
 };
 

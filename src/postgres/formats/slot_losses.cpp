@@ -12,8 +12,8 @@ const SlotRow* slot_named(const std::string& name, const Status& status) {
   return found == status.slots.end() ? nullptr : &*found;
 }
 
-// Whether the harm has ended. That a dropped slot is there again proves nothing: its consumer may go on from there,
-// without what lies between.
+// Whether the alert is over. That a dropped slot exists again proves nothing: its consumer may continue from there, and
+// miss the changes in between.
 bool is_over(const model::Harm& harm, const SlotRow* slot) {
   if (harm.check == model::kConsumerAhead) return slot == nullptr || slot->has_new_consumer;
   return harm.check == model::kSlotLost && slot != nullptr && slot->is_lasting;
@@ -67,7 +67,7 @@ void SlotLosses::follow_record(const model::Cluster& cluster, News& news) {
                 [&](const auto& name) { return model::has_harm(cluster.harms.document, {model::kSlotLost, name}); });
 }
 
-// Without protect_commits a permanent slot is made anew after a failover, as under Patroni.
+// Without protect_commits a permanent slot is recreated after a failover, as under Patroni.
 void SlotLosses::note_what_the_primary_has(const model::Cluster& cluster, const model::DynamicSettings& dynamic) {
   to_inherit_.clear();
   for (const std::string& name : permanent_) {
@@ -91,22 +91,23 @@ void SlotLosses::tell_of_loss(const std::string& slot, const char* reason, News&
 void SlotLosses::find_losses(const Status& status, const model::Cluster& cluster, News& news) {
   to_inherit_.merge(std::exchange(copied_by_postgres_, {}));
   for (const std::string& name : std::exchange(to_inherit_, {})) {
-    if (slot_named(name, status) == nullptr) tell_of_loss(name, "the new primary had no copy of it", news);
+    if (slot_named(name, status) == nullptr) tell_of_loss(name, "the new primary had no copy of the slot", news);
   }
   for (const std::string& name : std::exchange(never_copied_, {})) {
     // The former primary may have dropped it after it last published its slots.
     const bool is_on_record = model::has_harm(cluster.harms.document, {model::kSlotDropped, name});
     if (slot_named(name, status) != nullptr || is_on_record) continue;
-    news.events.push_back({.kind = model::kSlotDropped,
-                           .details = {{"slot", name}, {"reason", "the primary changed, and it was not permanent"}}});
+    news.events.push_back(
+        {.kind = model::kSlotDropped,
+         .details = {{"slot", name}, {"reason", "the primary changed, and the slot was not permanent"}}});
   }
   for (const SlotRow& slot : status.slots) {
     if (slot.logical && slot.wal_status == "lost" && !model::copies_a_table(slot))
-      tell_of_loss(slot.name, "PostgreSQL has invalidated it", news);
+      tell_of_loss(slot.name, "PostgreSQL invalidated the slot", news);
   }
 }
 
-// Whoever drops an invalidated slot has seen what became of it.
+// An operator who drops an invalidated slot knows that it was lost, so its alert ends.
 void SlotLosses::find_ends(const Status& status, News& news) {
   const auto tell = [&](const model::Harm& harm) {
     news.events.push_back({.kind = model::kFindingEnded, .details = {{"finding", harm.key()}}});

@@ -1,4 +1,5 @@
-// Logical slots whose consumers cannot go on, and when that is over (model/harms.hpp). Pure.
+// Finds logical slots whose consumers cannot continue, and when such a persistent alert is over (model/harms.hpp).
+// Pure.
 #pragma once
 
 #include <map>
@@ -12,12 +13,12 @@
 
 namespace matriarch::postgres {
 
-// Finds logical consumers that come back from a position that a new primary never had, or that lies before a new slot.
-// PostgreSQL then skips changes, and says nothing. Only a consumer's first request tells: later ones name positions
+// Finds logical consumers that resume from a position that a new primary never had, or that lies before a new slot.
+// PostgreSQL then silently skips changes. Only a consumer's first request shows this: later requests name positions
 // that this primary has sent.
 class ReturningConsumers {
  public:
-  // Each status of one server, in order. Returns the slots whose consumer is newly found to be ahead.
+  // Takes each status of one server, in order. Returns the slots whose consumer is newly found to be ahead.
   std::vector<std::string> look(const Status& status);
   // A slot was made in place of one that is gone.
   void note_new_slot(const std::string& name, model::Lsn begins_at) { new_slots_[name] = begins_at; }
@@ -35,15 +36,15 @@ class SlotLosses {
  public:
   struct News {
     std::vector<model::RecordedEvent> events;
-    std::vector<model::Harm> cleared;  // they have left the record since the last look
+    std::vector<model::Harm> cleared;  // alerts that have left the record since the last call
   };
   // To be called before each plan for the slots.
   News look(const Status& status, const model::Cluster& cluster, const model::DynamicSettings& dynamic);
 
-  // The lost slots, which are not made again: from a new slot their consumers would go on without an error, and miss
-  // what lies between.
+  // The lost slots. They are not recreated, because their consumers would continue from a new slot without an error,
+  // and miss the changes in between.
   std::set<std::string> withheld() const;
-  // The slots that an operator has taken out of `slots`: they are meant to go.
+  // The slots that an operator has removed from `slots`, and that are therefore meant to be dropped.
   const std::set<std::string>& retired() const { return retired_; }
 
  private:
@@ -55,10 +56,10 @@ class SlotLosses {
   void tell_of_loss(const std::string& slot, const char* reason, News& news);
 
   std::set<std::string> permanent_, retired_;
-  // The primary's, while this server is a standby.
+  // The primary's slots, while this server is a standby.
   std::set<std::string> to_inherit_, copied_by_postgres_, never_copied_;
-  std::set<std::string> invalidated_;    // here, at the last look
-  std::set<std::string> unrecorded_;     // told as lost, and not seen on the record yet
+  std::set<std::string> invalidated_;    // on this server, at the last call
+  std::set<std::string> unrecorded_;     // reported as lost, and not seen in the record yet
   std::set<std::string> told_as_ended_;  // keys
   std::vector<model::Harm> recorded_;
 };

@@ -1,4 +1,4 @@
-// Whether a standby's replay stands still. One record may take minutes, so its position alone does not tell.
+// Whether a standby's replay has stalled. One record may take minutes, so the replay position alone does not tell.
 #pragma once
 
 #include <cstdint>
@@ -11,13 +11,13 @@ class Standstill {
  public:
   static constexpr model::Milliseconds kToldAfter{10'000};
 
-  // After each status query. True: it has something to do and has not got further, so note_work() is due.
+  // Called after each status query. True: replay has work and has not advanced, so note_work() is due.
   bool look(const model::PostgresNode& node);
   // `work`: a count that changes whenever the startup process reads or writes.
   void note_work(const model::PostgresNode& node, std::uint64_t work);
 
   model::Instant worked_at() const { return worked_at_; }
-  // More WAL must have come since: the last record may be unfinished, and then replay waits with good reason.
+  // More WAL must have arrived since: the last record may be incomplete, and then replay is right to wait.
   bool stands(const model::PostgresNode& node) const;
 
  private:

@@ -51,7 +51,7 @@ TransactionEnded parse_transaction_end(std::string_view said) {
   return ended;
 }
 
-// WAL has the byte order of the host that wrote it, and no other can replay it.
+// WAL has the byte order of the host that wrote it, and a host with another byte order cannot replay it.
 std::uint32_t word_of_wal(std::string_view bytes, std::size_t at) {
   std::uint32_t word = 0;
   if (at + sizeof word <= bytes.size()) std::memcpy(&word, &bytes[at], sizeof word);
@@ -70,7 +70,7 @@ std::uint32_t oid_with_hash(std::uint32_t hash) {
 }  // namespace
 
 std::optional<WalChange> parse_wal_change(std::string_view line) {
-  // Most lines are of rows that were inserted or locked.
+  // Most lines are about rows that were inserted or locked.
   if (line.contains("desc: INSERT") || line.contains("desc: LOCK off")) return std::nullopt;
   const auto record = parse_wal_record(line);
   const auto xid = number_of_record(line, ", tx:");
@@ -113,7 +113,7 @@ std::string wal_record_at(model::Lsn start, std::uint64_t segment_size, const Re
   return record;
 }
 
-// What precedes the messages in the record differs between versions, so they are known by their look: each has 16
+// What precedes the messages in the record differs between versions, so they are recognized by their shape: each has 16
 // bytes, with the database in its second word and the hash in its third.
 std::vector<CatalogRow> catalog_rows_in(std::string_view commit_record, std::uint32_t database) {
   constexpr std::size_t kMessage = 16, kWord = sizeof(std::uint32_t);

@@ -1,4 +1,4 @@
-// What the WAL tells of tables: which files a transaction has made and dropped, and whose rows it has changed.
+// What WAL records say about tables: which files a transaction has created and dropped, and in which it changed rows.
 #pragma once
 
 #include <cstdint>
@@ -59,13 +59,15 @@ std::string wal_record_at(model::Lsn start, std::uint64_t segment_size, const Re
 
 // A row of pg_class or pg_namespace that a commit has changed.
 //
-// No record has the name of a dropped table. But the commit tells the standbys' caches which rows to forget: for each,
-// by the hash of its OID, and next by the hash of its name. pg_waldump does not print these (catcache.c, sinval.h).
+// No record has the name of a dropped table. But the commit record has cache invalidation messages for the standbys:
+// for each row, one with the hash of its OID, and then one with the hash of its name. pg_waldump does not print these
+// hashes (catcache.c, sinval.h).
 struct CatalogRow {
   std::uint32_t oid = 0;
   std::uint32_t name_key = 0;  // of a schema: SQL's hashname() of its name. Of a table: see schema_if_named()
 };
-// All that look like such rows, of that database. Most are of other catalogs, so the caller must know the OID.
+// Everything that looks like such a row of that database. Most belong to other catalogs, so the caller must know the
+// OID.
 std::vector<CatalogRow> catalog_rows_in(std::string_view commit_record, std::uint32_t database);
 // The OID of the table's schema, if the table's name has that hashname(). Otherwise a number that means nothing.
 std::uint32_t schema_if_named(const CatalogRow& table, std::uint32_t hash_of_name);

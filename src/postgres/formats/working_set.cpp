@@ -25,7 +25,7 @@ bool is_name_of_relation(std::string_view name) {
          (fork == name.size() || name.substr(fork) == "_fsm" || name.substr(fork) == "_vm");
 }
 
-// `spanned` counts the bits of `files`. False: the line has a mistake.
+// `spanned` counts the bits of `files`. False: the line is invalid.
 bool read_line_of_blocks(std::string_view line, std::uint64_t& spanned, BlocksByFile& files) {
   const auto words = split(line, ' ');
   if (words.size() % 2 == 0 || words.size() == 1 || !is_relation_file(words.front())) return false;
@@ -88,7 +88,7 @@ model::Result<WorkingSet> parse_working_set(std::string_view text) {
     if (line.empty()) {
       if (std::exchange(files, &set.page_cache) != &set.page_cache) spanned = 0;
     } else if (!read_line_of_blocks(line, spanned, *files)) {
-      return std::unexpected("the list of blocks has a line that cannot be read");
+      return std::unexpected("the list of cached blocks has an invalid line");
     }
   }
   return set;

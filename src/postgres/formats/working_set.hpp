@@ -1,8 +1,8 @@
-// The blocks that a primary has in memory, as its standbys are told them, and which of them a standby loads.
+// The blocks that a primary has in memory, as it reports them to its standbys, and which of them a standby loads.
 //
-// The text has a line for each file: its path below the data directory, then pairs of numbers, each the blocks to skip
-// and the blocks that are in memory: "base/5/16384.1 0 12 3 1". The files of shared_buffers come first, then an empty
-// line, then those of the kernel's page cache. preload/buffer_list.c writes the first part.
+// The text has a line for each file: its path below the data directory, then pairs of numbers. Each pair is the blocks
+// to skip and the blocks that are in memory: "base/5/16384.1 0 12 3 1". The files of shared_buffers come first, then an
+// empty line, then those of the kernel's page cache. preload/buffer_list.c writes the first part.
 #pragma once
 
 #include <boost/dynamic_bitset.hpp>

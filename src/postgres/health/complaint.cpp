@@ -46,7 +46,8 @@ void show_diagnosis(LocalServer& local, const char* event, const Diagnosis& foun
   });
 }
 
-// The upstream's answer counts. The log adds what only the server knows, and stands in while there is no answer.
+// The upstream's answer takes precedence. The log adds what only the server knows, and is used while there is no
+// answer.
 Diagnosis diagnose_streaming(const UpstreamAnswer& answer, const std::string& logged) {
   Diagnosis found{.text = logged.empty() ? answer.says : logged,
                   .kind = kind_of_complaint(logged, TroubleKind::kReceivesNothing),
@@ -98,7 +99,7 @@ UpstreamAnswer answer_of_upstream(const std::shared_ptr<LocalServer>& local) {
   return probe->answer;
 }
 
-// What was written last may still be on its way through the process that copies it.
+// The server's last lines may still be on their way through the process that copies its log.
 asio::awaitable<void> await_last_words(std::shared_ptr<LocalServer> local) {
   if (!local->server_log.copier) co_return;
   asio::posix::stream_descriptor end(local->executor, ::fcntl(local->server_log.copier->get(), F_DUPFD_CLOEXEC, 0));
@@ -120,8 +121,9 @@ asio::awaitable<std::shared_ptr<system::Fd>> open_server_log(std::shared_ptr<Loc
   auto open = [log = local->server_log.log, place] { return std::make_shared<ServerLog::Opened>(log.open(place)); };
   const auto opened = co_await on_file_thread(local->files, std::move(open));
   if (!opened->trouble.empty())
-    local->warn("the end of PostgreSQL's log is not kept, so that status cannot show it: " + opened->trouble);
-  if (opened->copier.pidfd && place) local->info("PostgreSQL logs into " + place->directory + ": see `matriarch logs`");
+    local->warn("cannot keep the most recent lines of PostgreSQL's log, so `matriarch status` cannot show them: " +
+                opened->trouble);
+  if (opened->copier.pidfd && place) local->info("PostgreSQL logs to " + place->directory + ": see `matriarch logs`");
   if (opened->copier.pidfd) local->server_log.copier = std::move(opened->copier.pidfd);
   co_return std::make_shared<system::Fd>(std::move(opened->stderr_of_server));
 }
@@ -134,9 +136,10 @@ asio::awaitable<bool> resume_server_log(LocalServer& local) {
   };
   const auto resumed = co_await on_file_thread(local.files, std::move(resume));
   if (!*resumed)
-    local.warn("PostgreSQL's log is lost, and no process can be started for it: " + resumed->error().message());
+    local.warn("PostgreSQL's log output is being lost, because a process to write it could not be started: " +
+               resumed->error().message());
   if (!*resumed || !(*resumed)->pidfd) co_return false;
-  local.warn("the process that writes PostgreSQL's log had ended, so lines may be missing. Another one goes on");
+  local.warn("the process that writes PostgreSQL's log had exited and was restarted; some lines may be missing");
   if (local.server_log.copier) (void)system::try_reap(*local.server_log.copier);
   local.server_log.copier = std::move((*resumed)->pidfd);
   co_return true;
@@ -155,7 +158,7 @@ asio::awaitable<void> learn_why_it_receives_nothing(std::shared_ptr<LocalServer>
   if (status->replay_held_by.empty())
     co_return show_diagnosis(*local, "receives_nothing", diagnose_streaming(answer_of_upstream(local), logged));
   const std::string held =
-      "replay waits (" + status->replay_held_by + "): it streams again when it has replayed what it has";
+      "replay is waiting (" + status->replay_held_by + "): streaming resumes once the local WAL has been replayed";
   show_diagnosis(*local, "receives_nothing", {.text = held});
 }
 
@@ -169,11 +172,11 @@ asio::awaitable<void> learn_what_it_refuses(LocalServer& local, Deadline deadlin
       "UNION ALL SELECT 'pg_hba.conf line ' || line_number || ': ' || COALESCE(error, 'see the log of PostgreSQL') "
       "FROM pg_catalog.pg_hba_file_rules WHERE type IS NULL LIMIT 1";
   const auto rows = co_await local.session.query(std::move(sql), deadline);
-  if (!rows) co_return local.warn("could not ask whether the server takes its files: " + rows.error().what);
+  if (!rows) co_return local.warn("could not check PostgreSQL's configuration files for errors: " + rows.error().what);
   std::string cause = rows->empty() ? "" : rows->front().front().value_or("");
   if (cause.empty()) cause = local.configuration.rejected_alteration;
   if (const std::string login = local.session.refusal_of_new_login(); cause.empty() && !login.empty()) {
-    cause = "the agent's new login (postgresql.authentication.superuser, use_unix_socket): " + login;
+    cause = "the agent's new connection settings (postgresql.authentication.superuser, use_unix_socket): " + login;
   }
   const std::string refused =
       cause.empty() ? describe_rejected(local.configuration.rejected) : "the next start would fail because of " + cause;
@@ -182,7 +185,7 @@ asio::awaitable<void> learn_what_it_refuses(LocalServer& local, Deadline deadlin
   note_troubles(local, Topic::kNextStart, {{TroubleKind::kSettingRefused, refused}});
 }
 
-// Class 57 is of a server that starts or stops, and class 40 of a conflict with replay: both pass.
+// Class 57 comes from a server that is starting or stopping, and class 40 from a recovery conflict. Both are transient.
 void note_if_not_let_in(LocalServer& local, const QueryError& error) {
   const std::string& code = error.sqlstate;
   const std::string said = plain_message(error.what);
@@ -190,7 +193,7 @@ void note_if_not_let_in(LocalServer& local, const QueryError& error) {
   const TroubleKind kind = code == kTooManyConnections ? TroubleKind::kNoFreeConnection
                            : code == kNoSuchDatabase   ? TroubleKind::kNoDatabase
                                                        : TroubleKind::kNotLetIn;
-  note_complaint(local, {kind, "the agent is not let in: " + said});
+  note_complaint(local, {kind, "PostgreSQL refuses the agent's connection: " + said});
 }
 
 void forget_complaint(LocalServer& local) {

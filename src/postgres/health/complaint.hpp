@@ -1,4 +1,4 @@
-// Finds out why the server does not run, receives no WAL, or would not start again, in its own words.
+// Finds out why the server is not running, receives no WAL, or would not start again, from its own messages.
 #pragma once
 
 #include <memory>
@@ -14,11 +14,11 @@ asio::awaitable<std::shared_ptr<system::Fd>> open_server_log(std::shared_ptr<Loc
 // Replaces the process that copies the running server's log, if that was killed. True if it has.
 asio::awaitable<bool> resume_server_log(LocalServer& local);
 
-// For a server that did not start, or ended by itself.
+// For a server that did not start, or exited unexpectedly.
 asio::awaitable<void> learn_why_it_ended(std::shared_ptr<LocalServer> local);
 // For a standby that runs without a source of WAL.
 asio::awaitable<void> learn_why_it_receives_nothing(std::shared_ptr<LocalServer> local);
-// After a reload: a running server passes over a wrong line of its files, and does not start with it.
+// Called after a reload: a running server ignores an invalid line in its configuration, but would not start with it.
 asio::awaitable<void> learn_what_it_refuses(LocalServer& local, Deadline deadline);
 // Takes the error of one of the agent's own queries, and shows it if the server has refused the login.
 void note_if_not_let_in(LocalServer& local, const QueryError& error);

@@ -1,5 +1,5 @@
-// When one of its processes crashes, a postmaster ends all sessions and begins anew, often within a second. That leaves
-// no trace but its log, and new processes.
+// When one of its processes crashes, a postmaster ends all sessions and reinitializes, often within a second. The only
+// traces are its log, and new processes.
 #pragma once
 
 #include "postgres/local_server.hpp"
@@ -7,7 +7,7 @@
 
 namespace matriarch::postgres {
 
-// After a status query: a server that has another checkpointer than before has crashed.
+// Called after a status query: a server whose checkpointer has changed has crashed.
 asio::awaitable<void> look_for_crash(LocalServer& local, Deadline deadline);
 
 // Counts one in node().crashes.

@@ -34,7 +34,7 @@ asio::awaitable<Outcome> end_dead_clients(LocalServer& local, model::Millisecond
   const auto rows = co_await local.session.query(kEndSilentSessions, std::move(parameters), local.tool_deadline());
   if (!rows) co_return failure(rows.error().what);
   for (const Row& row : *rows)
-    local.info(fmt::format("ended {} sessions of {}, which answers no more (matriarch.dead_client_after)",
+    local.info(fmt::format("terminated {} sessions from {}, which no longer responds (matriarch.dead_client_after)",
                            row.at(1).value_or(""), row.at(0).value_or("")));
   co_return Outcome();
 }
@@ -45,7 +45,8 @@ asio::awaitable<void> keep_ending_dead_clients(std::shared_ptr<LocalServer> loca
     if (local->closed || local->settings->dynamic.dead_client_after != after) co_return;
     if (local->board.now().state != model::PostgresState::kRunning || local->settings->dynamic.pause) continue;
     const Outcome ended = co_await end_dead_clients(*local, after);
-    if (!ended && !has_failed) local->warn("the sessions of dead clients are not ended: " + ended.error().what);
+    if (!ended && !has_failed)
+      local->warn("could not terminate the sessions of unreachable clients: " + ended.error().what);
     has_failed = !ended;
   }
 }

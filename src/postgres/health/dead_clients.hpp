@@ -1,8 +1,9 @@
-// Ends the sessions of clients whose hosts have gone silent: matriarch.dead_client_after.
+// Ends the sessions of clients whose hosts have become unreachable: matriarch.dead_client_after.
 //
-// Keep-alives find such a client only while nothing is on its way to it. If the server has sent an answer since, Linux
-// repeats that for a quarter of an hour, and the transaction keeps its locks. tcp_user_timeout would shorten that, but
-// it also cuts off a living client that pauses while it reads. So the kernel is asked who really answers no more.
+// Keep-alives detect such a client only while no data is on its way to it. If the server has sent a reply since, Linux
+// retransmits it for a quarter of an hour, and the transaction keeps its locks. tcp_user_timeout would shorten that,
+// but it also disconnects a live client that pauses while reading. So the kernel is asked which peers really no longer
+// respond.
 #pragma once
 
 #include "postgres/local_server.hpp"

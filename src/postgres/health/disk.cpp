@@ -33,7 +33,7 @@ struct Look : FileSystemLook {
   bool lacks_files() const { return has_trouble(troubles, TroubleKind::kFilesUnusable); }
 };
 
-// What is kept from look to look, during one run of the server. The first two are of the disk's thread.
+// What is kept between checks, during one run of the server. The first two belong to the disk thread.
 struct Watches {
   TablespaceWatch tablespaces;
   SharedMemoryWatch shared_memory;
@@ -59,8 +59,8 @@ model::Trouble cannot_use(const std::string& path, int why) {
           fmt::format("PostgreSQL cannot use {}: {}", path, std::generic_category().message(why))};
 }
 
-// What logins, commits and checkpoints need, asked with the server's own rights. A lack of descriptors or memory says
-// nothing about them.
+// Checks the files that connections, commits and checkpoints need, with the server's own permissions. A lack of
+// descriptors or memory says nothing about these files.
 void look_at_files(const std::string& data_directory, Look& look) {
   std::vector<std::pair<std::string, int>> needed{{"PG_VERSION", R_OK},
                                                   {"global/pg_control", R_OK | W_OK},
@@ -79,7 +79,7 @@ void look_at_files(const std::string& data_directory, Look& look) {
   }
 }
 
-// A released ballast is trouble: the room that it has freed does not make a full disk a sound one.
+// A released ballast counts as a fault: the space that it has freed does not make a full disk healthy.
 void look_at_ballast(const std::string& wal, std::int64_t size, Look& look) {
   const auto free = system::free_space(wal);
   if (!free) return;
@@ -87,8 +87,9 @@ void look_at_ballast(const std::string& wal, std::int64_t size, Look& look) {
   if (!ballast) look.ballast_error = ballast.error().message();
   if (ballast == Ballast::kReleased) {
     look.troubles.push_back(
-        {TroubleKind::kDiskFull, fmt::format("{} is full: its reserve was released, {} MB have to be free again", wal,
-                                             (kLeastFreeBytes + 2 * static_cast<std::uint64_t>(size)) >> 20)});
+        {TroubleKind::kDiskFull,
+         fmt::format("{} is full: its reserved space was released, and {} MB must be free to clear this", wal,
+                     (kLeastFreeBytes + 2 * static_cast<std::uint64_t>(size)) >> 20)});
   }
 }
 
@@ -142,21 +143,21 @@ void tell(LocalServer& local, const FileSystemLook& look) {
   note_troubles(local, model::Topic::kDisks, look.troubles);
 }
 
-// If all nodes share one storage, the others must have reported their trouble before the primary is called stalled, or
-// it would give way in vain. So a look that hangs is reported after half of `storage_stall_after`, and looks are at
-// most a fifth of it apart.
+// If all nodes share one storage system, the others must have reported their fault before the primary counts as
+// stalled, or it would step down in vain. So a check that hangs is reported after half of `storage_stall_after`, and
+// checks are at most a fifth of that time apart.
 model::Milliseconds between_looks(const model::DynamicSettings& dynamic) {
   const auto usual = std::max(dynamic.timing.loop_wait, kBetweenLooks);
   const auto patience = dynamic.storage_stall_after;
   return patience.count() > 0 ? std::clamp(patience / 5, kLeastBetweenLooks, usual) : usual;
 }
 
-// Behind a data disk that hangs commits may go on, from memory into a sound pg_wal: such a server has not stalled.
+// While the data disk hangs, commits may continue from memory into a healthy pg_wal. Such a server has not stalled.
 asio::awaitable<void> await_look(LocalServer& local, UnderWay& under_way) {
   const model::Milliseconds patience = local.settings->dynamic.storage_stall_after;
   const auto tell_of = [&](model::Milliseconds time, bool stalls) {
     const std::string trouble =
-        fmt::format("nothing was written to {}{} for {} s", local.data_directory(),
+        fmt::format("writing to {}{} has been blocked for {} s", local.data_directory(),
                     *under_way.wal_writes ? "" : "/pg_wal", std::chrono::duration<double>(time).count());
     tell(local,
          {{{stalls ? TroubleKind::kDiskStalled : TroubleKind::kDiskHangs, trouble}}, local.board.now().disk_used});
@@ -166,7 +167,7 @@ asio::awaitable<void> await_look(LocalServer& local, UnderWay& under_way) {
     const Deadline half_over = patience.count() > 0 ? deadline_in(patience / 2) : kNever;
     const bool in_time = co_await under_way.ended.wait_beyond(0, half_over);
     if (in_time) co_return;
-    // An earlier look may hang still.
+    // An earlier check may still hang.
     if (halves == 1) tell_of(patience / 2, has_trouble(local.board.now().troubles, TroubleKind::kDiskStalled));
     if (halves % 2 != 0) continue;
     const bool wal_stands = std::exchange(before, local.board.now().lsn) == local.board.now().lsn;
@@ -174,7 +175,7 @@ asio::awaitable<void> await_look(LocalServer& local, UnderWay& under_way) {
   }
 }
 
-// A server that cannot use its files for `storage_stall_after` counts as stalled. That leaves time to undo a slip of
+// A server that cannot use its files for `storage_stall_after` counts as stalled. That leaves time to undo a mistaken
 // chown or mv.
 bool has_lacked_files_for_long(LocalServer& local, const Look& look) {
   if (!look.lacks_files()) local.lacks_files_since.reset();
@@ -184,7 +185,7 @@ bool has_lacked_files_for_long(LocalServer& local, const Look& look) {
   return patience.count() > 0 && boot_now() >= *local.lacks_files_since + patience;
 }
 
-// Nothing when the agent ends meanwhile.
+// Returns nothing if the agent exits meanwhile.
 asio::awaitable<std::optional<Look>> look_and_tell(std::shared_ptr<LocalServer> local,
                                                    std::shared_ptr<Watches> watches) {
   const auto under_way = std::make_shared<UnderWay>();
@@ -192,7 +193,8 @@ asio::awaitable<std::optional<Look>> look_and_tell(std::shared_ptr<LocalServer> 
   co_await await_look(*local, *under_way);
   if (!under_way->look) co_return std::nullopt;
   if (has_lacked_files_for_long(*local, *under_way->look))
-    under_way->look->troubles.push_back({TroubleKind::kDiskStalled, "that has not passed"});
+    under_way->look->troubles.push_back(
+        {TroubleKind::kDiskStalled, "PostgreSQL's files have been unusable for longer than storage_stall_after"});
   if (local->is_running()) {
     const model::Troubles of_flush = co_await watches->wal_flush.look(*local);
     under_way->look->add({of_flush});
@@ -219,7 +221,7 @@ system::SystemResult<Ballast> make_ballast(const std::string& file, std::uint64_
   if (::fallocate(fd.get(), 0, 0, static_cast<off_t>(size)) == 0) return Ballast::kCarried;
   const int why = errno;
   ::unlink(file.c_str());
-  return system::failed_with(why, "reserve room for " + file);
+  return system::failed_with(why, "reserve disk space for " + file);
 }
 
 }  // namespace
@@ -238,7 +240,7 @@ asio::awaitable<Outcome> prepare_disks(LocalServer& local) {
     look.troubles.clear();
     if (std::string missing = missing_tablespace(data); !missing.empty())
       look.troubles = {{TroubleKind::kTablespaceMissing, std::move(missing)}};
-    // Such a server would take connections before it ends, again and again, and libpq then tries no other host.
+    // Such a server would accept connections before it exits, again and again, and libpq would then try no other host.
     for (const char* name : kDirectoriesOfCommits) {
       const std::string path = fmt::format("{}/{}", data, name);
       if (::access(data.c_str(), X_OK) == 0 && ::access(path.c_str(), W_OK | X_OK) != 0 && errno == EACCES)
@@ -263,12 +265,13 @@ asio::awaitable<void> watch_disk(std::shared_ptr<LocalServer> local, ProcessId p
     const std::string before = std::exchange(ballast_error, seen->ballast_error);
     if (!ballast_error.empty() && ballast_error != before)
       local->warn(
-          fmt::format("no reserve of disk space (matriarch.health.ballast: 0 does without): {}", ballast_error));
+          fmt::format("could not reserve disk space (set matriarch.health.ballast to 0 to disable the reserve): {}",
+                      ballast_error));
     co_await sleep_for(between_looks(local->settings->dynamic));
   }
 }
 
-// An empty file says that it was released, also to the next agent.
+// An empty file records that the ballast was released, for the next agent too.
 system::SystemResult<Ballast> trim_ballast(const std::string& wal_directory, std::uint64_t size, std::uint64_t free) {
   const std::string file = wal_directory + kBallastName;
   struct stat found{};

@@ -1,4 +1,4 @@
-// The site's own judgement of this node: matriarch.health.command.
+// The user's own health check of this node: matriarch.health.command.
 #pragma once
 
 #include "postgres/local_server.hpp"
@@ -6,8 +6,8 @@
 
 namespace matriarch::postgres {
 
-// Runs the command again and again, as long as that server runs. Its last verdict outlasts the server, so that a node
-// that has given way does not win again.
+// Runs the command periodically, as long as that server runs. Its last verdict outlasts the server, so that a node that
+// has stepped down is not promoted again.
 asio::awaitable<void> watch_health(std::shared_ptr<LocalServer> local, ProcessId process);
 
 }  // namespace matriarch::postgres

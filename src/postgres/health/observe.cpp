@@ -132,7 +132,7 @@ void watch_replay(Site& site) {
     next.replay_takes = site.observed.replay_rate.estimate(*node, awaits_wal);
   });
   const std::string says =
-      standstill.stands(*node) ? fmt::format("its replay stands still at {}, while WAL arrives", node->replayed) : "";
+      standstill.stands(*node) ? fmt::format("its replay is stalled at {}, although WAL is arriving", node->replayed) : "";
   note_troubles(site, model::Topic::kReplay, {{model::TroubleKind::kReplayStands, says}});
 }
 
@@ -158,7 +158,7 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   if (!status) {
     site->board.change([](model::PostgresNode& node) { apply_silence(node); });
     if (!rows) note_if_not_let_in(*site, rows.error());
-    co_return failure(rows ? "the status query gave no answer that can be read" : rows.error().what);
+    co_return failure(rows ? "could not parse the result of the status query" : rows.error().what);
   }
   // The first answer tells the version; what it was asked with may have been the oldest.
   const bool was_in_recovery = site->observed.status && site->observed.status->in_recovery;
@@ -257,7 +257,7 @@ asio::awaitable<void> watch_connecting(std::shared_ptr<Site> site, ProcessId pro
       }
     }
     if (!cannot_fork) forked_at = boot_now();
-    const char* says = boot_now() < forked_at + kStormPasses ? "" : "PostgreSQL cannot start a process for a session";
+    const char* says = boot_now() < forked_at + kStormPasses ? "" : "PostgreSQL cannot fork a process for a new session";
     note_troubles(*site, model::Topic::kProcesses, {{model::TroubleKind::kCannotFork, says}});
     co_await sleep_for(until_next_beat);
   }

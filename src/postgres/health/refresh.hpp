@@ -1,4 +1,4 @@
-// A look at the server, whatever state it is in.
+// Updates node() from the server, whatever state the server is in.
 #pragma once
 
 #include "postgres/local_server.hpp"
@@ -6,8 +6,8 @@
 
 namespace matriarch::postgres {
 
-// Asks the running server; a stopped one is looked at through its files. A server that rejects connections becomes
-// `starting` again. Errors leave node() with query_failed.
+// Queries a running server, and reads the files of a stopped one. A server that rejects connections becomes `starting`
+// again. Errors leave node() with query_failed.
 asio::awaitable<Outcome> refresh(std::shared_ptr<LocalServer> local, Deadline deadline);
 
 }  // namespace matriarch::postgres

@@ -21,10 +21,10 @@ void note_troubles(LocalServer& local, Topic topic, model::Troubles found) {
   const bool is_of_disks = topic == Topic::kDisks;
   if (is.empty()) {
     local.journal.event(is_of_disks ? "disk_sound" : "trouble_over",
-                        {{"reason", is_of_disks ? "it writes, and has room" : to_text(was)}});
+                        {{"reason", is_of_disks ? "writes succeed, and there is free disk space" : to_text(was)}});
   } else {
     local.journal.event(is_of_disks ? "disk_trouble" : "trouble", {{"reason", to_text(is)}});
-    local.warn((is_of_disks ? "the disk: " : "") + to_text(is));
+    local.warn((is_of_disks ? "disk fault: " : "") + to_text(is));
   }
   local.board.tell("its fitness changed");
 }

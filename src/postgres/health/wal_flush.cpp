@@ -26,14 +26,15 @@ asio::awaitable<model::Troubles> WalFlushWatch::look(LocalServer& local) {
   std::string sql = fmt::format(kFlushIsAwaited, model::format_lsn(flushed_));
   const auto waiting = co_await local.session.query(std::move(sql), deadline_in(model::Milliseconds(1000)));
   if (waiting && waiting->empty()) awaited_since_.reset();
-  if (waiting && !waiting->empty()) {  // without an answer no time is counted: the WAL may have moved unseen
+  if (waiting && !waiting->empty()) {  // without an answer no time is counted: the WAL may have advanced unseen
     awaited_at_ = std::chrono::steady_clock::now();
     awaited_since_ = awaited_since_.value_or(awaited_at_);
   }
   if (!awaited_since_ || awaited_at_ < *awaited_since_ + patience / 2) co_return model::Troubles();
   const auto kind =
       awaited_at_ >= *awaited_since_ + patience ? model::TroubleKind::kDiskStalled : model::TroubleKind::kDiskHangs;
-  co_return model::Troubles{{kind, fmt::format("its WAL stands still at {}, while processes wait for it", flushed_)}};
+  co_return model::Troubles{
+      {kind, fmt::format("its WAL is stalled at {}, and processes are waiting to write or flush it", flushed_)}};
 }
 
 }  // namespace matriarch::postgres

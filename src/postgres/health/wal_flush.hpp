@@ -1,4 +1,4 @@
-// A primary's WAL can stand still on a sound disk: one process that hangs in its flush holds the lock for all.
+// A primary's WAL can stall on a healthy disk: one process that hangs in its flush holds the lock against all others.
 #pragma once
 
 #include "postgres/local_server.hpp"
@@ -8,7 +8,8 @@ namespace matriarch::postgres {
 
 class WalFlushWatch {
  public:
-  // As of a disk that hangs, by matriarch.health.storage_stall_after. Asks the server only while its WAL does not move.
+  // Reports this like a hanging disk, by matriarch.health.storage_stall_after. Queries the server only while its WAL
+  // does not advance.
   asio::awaitable<model::Troubles> look(LocalServer& local);
 
  private:

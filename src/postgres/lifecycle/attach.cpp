@@ -28,7 +28,7 @@ asio::awaitable<std::string> names_in_file(Site& site) {
     return written_parameter(*text, "synchronous_standby_names");
   };
   const auto names = co_await on_file_thread(site.files, std::move(read));
-  if (!names) site.warn("the synchronous standbys in effect are not known: " + names.error());
+  if (!names) site.warn("could not read the synchronous_standby_names that is in effect: " + names.error());
   co_return names.value_or("");
 }
 

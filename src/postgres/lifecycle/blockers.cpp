@@ -40,13 +40,13 @@ void tell_sessions_ended(LocalServer& local, const std::vector<model::ClientSess
                          const std::string& reason) {
   if (sessions.empty()) return;
   const std::string who = model::to_text(sessions);
-  local.warn(fmt::format("ending sessions ({}): {}", reason, who));
+  local.warn(fmt::format("terminating sessions ({}): {}", reason, who));
   local.journal.event("sessions_ended", {{"sessions", who}, {"reason", reason}});
 }
 
 // ---- a stop ---------------------------------------------------------------------------------------------------------
 
-// The times of docs/reference/sessions.md.
+// The timeouts of docs/reference/sessions.md.
 constexpr model::Milliseconds kForConsumer{100}, kForReceiver{1'000}, kForReceiverAtMost{5'000}, kForOtherSite{10'000};
 constexpr model::Milliseconds kForMemberAtMost{30'000};
 
@@ -57,7 +57,7 @@ class StopWatch {
  public:
   StopWatch(LocalServer& local, StopBlockers& blockers) : local_(local), blockers_(blockers) {}
 
-  // One look at the server's processes. Returns the sessions that were told to end and have not done so in time.
+  // One check of the server's processes. Returns the sessions that were told to exit and have not done so in time.
   asio::awaitable<std::vector<model::ClientSession>> look(Backends backends) {
     checkpoint_moved_at_ = note(backends.checkpointer).moved_at;
     end_silent_callers(backends.unnamed);
@@ -71,7 +71,7 @@ class StopWatch {
     }
     std::vector<model::ClientSession> stuck;
     for (const Backend& session : backends.sessions) {
-      // Each has its own clock: a connection that is being turned away lives for a moment, too.
+      // Each session has its own clock, because a connection that is being rejected also exists for a moment.
       Watched& watched = note(session);
       if (!watched.told_at) watched.told_at = now();
       if (has_had_its_time(watched)) stuck.push_back(client_of(session).session);
@@ -99,8 +99,8 @@ class StopWatch {
     return watched;
   }
 
-  // A process that has lately waited for the disk is given more time: no signal ends such a wait, and one that removes
-  // its files is ending already.
+  // A process that has recently waited for the disk is given more time: no signal ends such a wait, and a process that
+  // is removing its files is already exiting.
   bool has_had_its_time(const Watched& watched) const {
     const model::DynamicSettings& dynamic = local_.settings->dynamic;
     const auto time = std::max(model::kSessionEndsWithin,
@@ -138,7 +138,7 @@ class StopWatch {
       enter(StopStage::kCheckpoint);
   }
 
-  // A receiver's time does not run while a checkpoint is written, also one that was under way before.
+  // A receiver's time does not run while a checkpoint is written, including one that began before the shutdown.
   bool is_late(const ConnectedClient& client, const Watched& sender) const {
     if (stage_ == StopStage::kCheckpoint) return false;
     if (!client.session.database.empty()) return age_of(stage_since_) >= kForConsumer;
@@ -151,16 +151,16 @@ class StopWatch {
                                                   : client.is_behind && silence >= kForConsumer;
   }
 
-  // The postmaster signals no connection that came after the stop began, but waits for it: for authentication_timeout,
-  // if it came by a virtual IP that has moved since.
+  // The postmaster does not signal a connection that arrived after the shutdown began, but waits for it. That takes
+  // authentication_timeout if the connection came through a virtual IP that has moved since.
   void end_silent_callers(const std::vector<Backend>& unnamed) {
     for (const Backend& backend : unnamed) {
       if (age_of(note(backend).moved_at) >= kForReceiver) signal_process(backend.process, SIGTERM);
     }
   }
 
-  // No session is left by now, so no commit waits for any of them. The signal is repeated, for one that cannot send its
-  // last words.
+  // No session is left by now, so no commit waits for any of these senders. The signal is repeated, for a sender that
+  // blocks while sending its final error.
   void end_late_senders(const std::vector<Backend>& senders) {
     std::vector<model::ClientSession> ended;
     for (const Backend& backend : senders) {
@@ -171,7 +171,8 @@ class StopWatch {
       sender.told_at = now();
       ended.push_back(client_of(backend).session);
     }
-    tell_sessions_ended(local_, ended, "PostgreSQL stops, and they have not confirmed the end of its WAL");
+    tell_sessions_ended(local_, ended,
+                        "PostgreSQL is shutting down, and they have not acknowledged the end of its WAL");
   }
 
   LocalServer& local_;
@@ -182,14 +183,14 @@ class StopWatch {
   std::map<int, Watched> watched_;
 };
 
-// Whether the server has rows that a kill would lose. If so, this says whom the stop waits for.
+// Whether the server has rows that a kill would lose. If so, this reports which sessions the shutdown waits for.
 asio::awaitable<bool> waits_for_unlogged_rows(LocalServer& local, std::vector<model::ClientSession> stuck,
                                               Deadline until) {
   auto look = [path = local.data_directory()] { return has_unlogged_rows(path); };
   const bool has_rows = co_await on_file_thread(local.files, std::move(look));
   if (!has_rows) co_return false;
   const std::string says = fmt::format(
-      "the shutdown waits up to {} s more for sessions that do not end, because killing PostgreSQL would empty its "
+      "the shutdown waits up to {} s more for these sessions to exit, because killing PostgreSQL would empty its "
       "unlogged tables: {}",
       std::chrono::ceil<std::chrono::seconds>(left_until(until)).count(), model::to_text(stuck));
   local.warn(says);
@@ -199,9 +200,9 @@ asio::awaitable<bool> waits_for_unlogged_rows(LocalServer& local, std::vector<mo
 
 // ---- replay ---------------------------------------------------------------------------------------------------------
 
-// For a lock, pg_locks tells who holds it; pg_blocking_pids() does not know the startup process. For a snapshot, a
-// buffer pin or a tablespace nothing tells, and the oldest transaction goes first. Those with the same snapshot in the
-// same database conflict alike.
+// For a lock, pg_locks shows the holder; pg_blocking_pids() does not know the startup process. For a snapshot, a buffer
+// pin or a tablespace nothing shows the blocker, so the oldest transaction is terminated first. Transactions with the
+// same snapshot in the same database conflict alike.
 constexpr const char* kBlockersQuery = R"(
 WITH startup AS (
   SELECT pid, wait_event_type = 'Lock' AS for_lock, wait_event = 'RecoveryConflictSnapshot' AS for_snapshot
@@ -243,8 +244,8 @@ asio::awaitable<Conflict> ask_for_conflict(LocalServer& local, Deadline deadline
   co_return conflict;
 }
 
-// Between two looks at a snapshot the startup process sleeps for up to a second (WaitExceedsMaxStandbyDelay). Until it
-// has looked again, its wait event blames a session that may be gone.
+// Between two checks for a conflicting snapshot, the startup process sleeps for up to a second
+// (WaitExceedsMaxStandbyDelay). Until it has checked again, its wait event blames a session that may be gone.
 asio::awaitable<void> let_replay_look_again(LocalServer& local) {
   const auto startup = local.is_running() ? ServerProcess::startup_of(local.postmaster.process->pid) : std::nullopt;
   if (!startup) co_return;
@@ -275,13 +276,13 @@ asio::awaitable<bool> end_sessions(LocalServer& local, std::vector<model::Client
   co_return false;
 }
 
-// Kills the server if sessions that do not end hold up its promotion, since nothing else removes them. The rules then
-// go on as after a crash.
+// Kills the server if its promotion is blocked by sessions that do not exit, since nothing else removes them. The rules
+// then continue as after a crash.
 asio::awaitable<void> fence_held_promotion(LocalServer& local, std::string held_at) {
   const Conflict conflict = co_await ask_for_conflict(local, deadline_in(model::Milliseconds(1000)));
   if (conflict.at != held_at || !local.is_running() || local.board.now().role != model::PostgresRole::kPromoted)
     co_return;
-  tell_sessions_ended(local, conflict.next, "they hold up the promotion and do not end, so PostgreSQL is killed");
+  tell_sessions_ended(local, conflict.next, "they block the promotion and do not exit, so PostgreSQL is being killed");
   const auto killed = co_await kill_server(*local.postmaster.process, local.directory.real_path,
                                            deadline_in(model::kSessionEndsWithin));
   if (!killed) local.warn(killed.error());
@@ -291,28 +292,28 @@ bool streams(const LocalServer& local) {
   return local.board.now().replication_state == model::ReplicationState::kStreaming;
 }
 
-// A new stream makes the rules look again, and they ask anew if it was not the stream that was needed.
+// A new stream triggers the rules, and they repeat their request if the stream was not what they needed.
 bool is_still_wanted(const LocalServer& local) {
   return !local.closed && local.is_running() && !local.board.now().is_primary &&
          !has_passed(local.freeing_replay->until) && (local.freeing_replay->had_stream || !streams(local));
 }
 
-// PostgreSQL has no event for a conflict, so this polls. Sessions are ended only when replay has looked again, and
-// still waits for the same ones.
+// PostgreSQL has no event for a conflict, so this polls. Sessions are terminated only when replay has checked again,
+// and still waits for the same ones.
 asio::awaitable<void> keep_replay_free(std::shared_ptr<LocalServer> local) {
   Conflict before;
   while (is_still_wanted(*local)) {
     const Conflict conflict = co_await ask_for_conflict(*local, deadline_in(model::Milliseconds(1000)));
     const bool lasts = conflict.at == before.at && conflict.next == before.next;
     if (!conflict.error.empty() && before.error.empty())
-      local->warn("cannot find out who holds up replay, so nobody is ended: " + conflict.error);
+      local->warn("could not determine which sessions block replay, so none was terminated: " + conflict.error);
     before = conflict;
     if (conflict.next.empty()) {
       co_await sleep_for(model::Milliseconds(25));
       continue;
     }
     if (lasts) {
-      tell_sessions_ended(*local, conflict.next, "they may hold up replay, and " + local->freeing_replay->reason);
+      tell_sessions_ended(*local, conflict.next, "they may be blocking replay, and " + local->freeing_replay->reason);
       const bool have_ended = co_await end_sessions(*local, conflict.next);
       if (!have_ended) co_await fence_held_promotion(*local, conflict.at);
     }
@@ -331,7 +332,7 @@ asio::awaitable<std::map<int, ConnectedClient>> connected_clients(LocalServer& l
       kSessionColumns);
   const auto rows = co_await local.session.query(std::move(sql), deadline);
   std::map<int, ConnectedClient> clients;
-  // Without an answer, the last look at least tells who the members are.
+  // Without an answer, the last status at least identifies the members.
   for (const model::WalSender& sender : local.board.now().wal_senders) {
     clients[sender.pid].session = {
         .pid = sender.pid, .user = sender.usename, .application = sender.application_name.text};
@@ -361,8 +362,9 @@ asio::awaitable<void> keep_stop_free(std::shared_ptr<LocalServer> local, Process
     if (!waits) kill_from = {};
   }
   if (!local->postmaster.is(postmaster)) co_return;
-  // Not by a signal to the session: a wait for a synchronous standby that is cancelled reports COMMIT.
-  tell_sessions_ended(*local, stuck, "they hold up the stop and do not end, so PostgreSQL is killed");
+  // The server is killed instead of signalling the session, because a cancelled wait for a synchronous standby reports
+  // COMMIT.
+  tell_sessions_ended(*local, stuck, "they block the shutdown and do not exit, so PostgreSQL is being killed");
   blockers->was_fenced = true;
   const auto killed =
       co_await kill_server(postmaster, local->directory.real_path, deadline_in(model::kSessionEndsWithin));
@@ -384,10 +386,11 @@ asio::awaitable<void> end_overlong_reports(LocalServer& local) {
       "AND a.xact_start < pg_catalog.now() - interval '{} ms'",
       kSessionColumns, longest->second.count());
   const auto rows = co_await local.session.query(std::move(sql), local.tool_deadline());
-  if (!rows) co_return local.warn("cannot look for reports that have run too long: " + rows.error().what);
+  if (!rows) co_return local.warn("could not check for reporting queries that have run too long: " + rows.error().what);
   std::vector<model::ClientSession> ended;
   for (const Row& row : *rows) ended.push_back(session_in(row));
-  tell_sessions_ended(local, ended, "they hold back the primary's vacuum for longer than `read-only --longest-report`");
+  tell_sessions_ended(local, ended,
+                      "they have held back vacuum on the primary for longer than `read-only --longest-report`");
 }
 
 void free_replay(const std::shared_ptr<LocalServer>& local, std::string reason) {

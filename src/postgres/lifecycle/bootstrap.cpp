@@ -67,11 +67,11 @@ asio::awaitable<Outcome> add_hba_lines(Site& site, std::vector<std::string> line
 asio::awaitable<Outcome> run_custom_method(std::shared_ptr<Site> site, model::BootstrapSettings how) {
   site->set_state(model::PostgresState::kCustomBootstrap);
   if (how.command.empty()) {
-    co_return impossible(fmt::format("bootstrap.method is {}, but bootstrap.{}.command is not set: nothing is initialised instead of what was meant",
+    co_return impossible(fmt::format("bootstrap.method is {}, but bootstrap.{}.command is not set, so the cluster was not initialized",
                                      how.method, how.method));
   }
   const auto words = split_shell_words(how.command);
-  if (!words || words->empty()) co_return impossible(fmt::format("bootstrap.{}.command cannot be split into words: {}", how.method, how.command));
+  if (!words || words->empty()) co_return impossible(fmt::format("could not parse bootstrap.{}.command as a command line: {}", how.method, how.command));
   std::vector<std::pair<std::string, std::string>> parameters;
   if (!how.no_params) parameters = {{"scope", site->settings->scope}, {"datadir", site->data_directory()}};
   parameters.insert(parameters.end(), how.parameters.begin(), how.parameters.end());
@@ -154,7 +154,7 @@ asio::awaitable<Outcome> leave_custom_mode(std::shared_ptr<Site> site) {
 
 asio::awaitable<Outcome> run_post_bootstrap_script(std::shared_ptr<Site> site, std::string command) {
   auto words = split_shell_words(command);
-  if (!words || words->empty()) co_return impossible("bootstrap.post_bootstrap cannot be split into words: " + command);
+  if (!words || words->empty()) co_return impossible("could not parse bootstrap.post_bootstrap as a command line: " + command);
   const LocalAddress address = local_address(*site->settings, site->postmaster.file, site->postgresql().use_unix_socket);
   Conninfo conninfo{{"port", address.port}, {"dbname", site->postgresql().database}};
   if (!address.host.empty()) conninfo["host"] = address.host;
@@ -204,7 +204,7 @@ asio::awaitable<Outcome> start_new_cluster(std::shared_ptr<Site> site, bool is_c
 
 asio::awaitable<Outcome> bootstrap_cluster(std::shared_ptr<Site> site, model::BootstrapSettings how) {
   if (const std::string keys = model::keys_with_placeholders(*site->settings); !keys.empty())
-    co_return impossible(fmt::format("no cluster is founded with CHANGE-ME or #FIXME as a secret: replace it in {} on every node", keys));
+    co_return impossible(fmt::format("cannot initialize a cluster with the placeholder CHANGE-ME or #FIXME as a secret: replace it in {} on every node", keys));
   site->callbacks.are_held = true;  // until finish_bootstrap()
   site->configuration = Configuration{.sync_names = site->configuration.sync_names, .tries_parameters = site->configuration.tries_parameters};
   const bool is_custom = how.method != "initdb";

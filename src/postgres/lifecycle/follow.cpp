@@ -33,8 +33,7 @@ asio::awaitable<Outcome> await_waiting(std::shared_ptr<Site> site) {
     interrupt_cleanup(*site);
     co_await sleep_for(backoff.after_failure());
   } while (site->is_running() && std::chrono::steady_clock::now() < deadline);
-  co_return failure("the checkpointer or a WAL sender has not read synchronous_standby_names yet (a checkpoint in haste, or a process that does not run): "
-                    "no standby counts as synchronous until then");
+  co_return failure("the checkpointer or a WAL sender has not read synchronous_standby_names yet (an immediate checkpoint is running, or the process is stalled); until then, no standby counts as synchronous");
 }
 
 // Backends look at a new configuration between two statements: ours tells when the postmaster has passed it on.
@@ -47,7 +46,7 @@ asio::awaitable<Outcome> await_sync_names(std::shared_ptr<Site> site, const std:
     if (!rows->empty() && rows->front().front() == text) co_return co_await await_waiting(site);
     co_await sleep_for(model::Milliseconds(2));
   }
-  co_return failure(fmt::format("the server did not take over synchronous_standby_names = '{}'", text));
+  co_return failure(fmt::format("PostgreSQL did not apply synchronous_standby_names = '{}'", text));
 }
 
 // A WAL sender confirms waiting commits when its standby reports, and one that receives nothing does so only every
@@ -55,7 +54,7 @@ asio::awaitable<Outcome> await_sync_names(std::shared_ptr<Site> site, const std:
 asio::awaitable<void> have_standbys_report(std::shared_ptr<Site> site) {
   std::string sql = "SELECT pg_catalog.set_config('synchronous_commit', 'local', true), pg_catalog.pg_logical_emit_message(true, 'matriarch', '')";
   const auto sent = co_await site->session.query(std::move(sql), deadline_in(model::Milliseconds(2000)));
-  if (!sent) site->info(fmt::format("commits that wait may do so until the standbys report by themselves: {}", sent.error().what));
+  if (!sent) site->info(fmt::format("could not prompt the standbys to report, so waiting commits may block until their next status update: {}", sent.error().what));
 }
 
 // From version 14 a standby pauses when its limits are too low for what the primary did; resuming ends it, and the next
@@ -111,7 +110,7 @@ asio::awaitable<Outcome> resume_replay(std::shared_ptr<Site> site) {
   const auto settings = co_await site->session.query(std::move(sql), site->tool_deadline());
   if (!settings) co_return failure(settings.error().what);
   if (!is_paused_by_limits(*site, *settings)) co_return Outcome();  // an administrator paused it: that is his business
-  site->info("replay was paused because settings are too low for the primary's: resuming, so that a restart raises them");
+  site->info("replay is paused because some settings are lower than on the primary: resuming it, so that the server restarts with higher values");
   std::string resume = "SELECT pg_catalog.pg_wal_replay_resume()";
   const auto resumed = co_await site->session.query(std::move(resume), site->tool_deadline());
   if (!resumed) co_return failure(resumed.error().what);

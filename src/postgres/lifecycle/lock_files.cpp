@@ -47,7 +47,7 @@ bool may_be_a_server(pid_t pid, const LockPlaces& places) {
   return name.contains("postgres") || name.starts_with("postmaster") || name.starts_with(places.program);
 }
 
-// A file that cannot be read is the server's to complain of.
+// A file that cannot be read is left for the server to report.
 std::vector<std::string> refused_lock_files(const LockPlaces& places) {
   std::vector<std::string> refused;
   const auto judge = [&](const std::string& path, bool is_of_socket) {
@@ -74,14 +74,14 @@ bool may_have_a_listener(const std::string& socket) {
   return errno != ECONNREFUSED && errno != ENOENT;
 }
 
-// Every process of a server works in the data directory, from before the lock files are made.
+// Every process of a server has the data directory as its working directory, even before the lock files are created.
 std::optional<std::string> sign_of_a_server(const LockPlaces& places) {
   std::error_code error;
   for (std::filesystem::directory_iterator entry("/proc", error), last; !error && entry != last;
        entry.increment(error)) {
     const auto pid = to_number<int>(entry->path().filename().string());
     if (pid && system::process_directory(*pid).value_or("") == places.data_directory && may_be_a_server(*pid, places))
-      return fmt::format("process {} of PostgreSQL works in the data directory: stop it", *pid);
+      return fmt::format("PostgreSQL process {} is using the data directory: stop it", *pid);
   }
   if (error) return "/proc cannot be read: " + error.message();
   for (const auto& socket : places.sockets) {
@@ -97,10 +97,11 @@ model::Result<std::vector<std::string>> remove_unused_locks(const LockPlaces& pl
   auto files = refused_lock_files(places);
   std::erase_if(files, [&](const auto& file) { return !std::ranges::contains(suspects, file); });
   for (const auto& file : files) {
-    if (sign) return std::unexpected(fmt::format("the lock file {} names no server, but {}", file, *sign));
+    if (sign)
+      return std::unexpected(fmt::format("the lock file {} does not name a running server, but {}", file, *sign));
     if (const auto removed = system::remove_tree(file); !removed)
-      return std::unexpected(
-          fmt::format("remove the unused lock file {} by hand: {}", file, removed.error().message()));
+      return std::unexpected(fmt::format("could not remove the stale lock file {}; remove it manually: {}", file,
+                                         removed.error().message()));
   }
   return files;
 }
@@ -120,7 +121,8 @@ asio::awaitable<Outcome> clear_lock_files(LocalServer& local, std::string socket
     co_return failure(removed.error());
   }
   for (const auto& file : *removed)
-    local.warn(fmt::format("removed the lock file {}: it named no server, and none uses it", file));
+    local.warn(
+        fmt::format("removed the stale lock file {}: it did not name a running server, and no server uses it", file));
   co_return Outcome();
 }
 

@@ -13,7 +13,7 @@
 namespace matriarch::postgres {
 namespace {
 
-// A file that cannot be read is the server's to complain of.
+// A file that cannot be read is left for the server to report.
 std::set<std::string> recovery_settings_of(const std::string& file) {
   constexpr std::size_t kLargest = 16 << 20;
   return recovery_settings_in(system::read_file(file, kLargest).value_or(""));
@@ -40,9 +40,9 @@ std::optional<model::ManualWork> restore_in(const ConfigPaths& paths, bool has_o
   if (is_standby && !has_target) return std::nullopt;
   const std::string signs = !has_target ? "recovery.signal" : is_standby ? *target : "recovery.signal and " + *target;
   return model::ManualWork{
-      .what = fmt::format("{0} holds a restore that has not ended ({1}), and is left as it is. To finish it, run "
-                          "`matriarch pause`, start PostgreSQL with pg_ctl, and let it recover and promote. To give it "
-                          "up and run as a standby, remove {1}",
+      .what = fmt::format("{0} holds an unfinished restore ({1}), so Matriarch does not start it. To finish the "
+                          "restore, run `matriarch pause`, start PostgreSQL with pg_ctl, and let it recover and "
+                          "promote. To abandon it and run as a standby, remove {1}",
                           paths.data_directory, signs),
       .may_follow = !has_target && (has_own_restore_command || !settings.contains("restore_command"))};
 }
@@ -50,7 +50,8 @@ std::optional<model::ManualWork> restore_in(const ConfigPaths& paths, bool has_o
 asio::awaitable<std::optional<model::ManualWork>> find_manual_work(LocalServer& local, Found found) {
   if (local.configuration.custom_bootstrap) co_return std::nullopt;  // that restore is ours
   if (serves_pg_upgrade(found)) {
-    model::ManualWork upgrade{.what = "pg_upgrade works on the data directory: its server is left alone"};
+    model::ManualWork upgrade{
+        .what = "pg_upgrade is running in the data directory, so Matriarch does not manage its server"};
     co_return upgrade;
   }
   const auto ours = wanted_recovery_settings(*local.settings, std::nullopt, local.major_version());
@@ -61,7 +62,7 @@ asio::awaitable<std::optional<model::ManualWork>> find_manual_work(LocalServer& 
   if (!restore || !found.postmaster) co_return restore;
   restore->may_follow = false;
   if (found.file.status != PostmasterStatus::kReady) co_return restore;
-  // Whatever files lie about, a server that may take writes has to be watched.
+  // Whatever signal files exist, a server that may accept writes has to be watched.
   const auto read = co_await read_control_data(local);
   const auto& control = local.board.now().control;
   if (!read || !control || control->was_primary()) co_return std::nullopt;
@@ -76,7 +77,7 @@ asio::awaitable<void> look_for_manual_work(LocalServer& local, Found found) {
   const bool is_news = work != local.board.now().manual_work;
   local.board.change([&](model::PostgresNode& node) { node.manual_work = work; });
   note_complaint(local, {model::TroubleKind::kManualWork, work ? work->what : ""});
-  if (is_news) (void)co_await read_control_data(local);  // of other data now; a failure shows in node()
+  if (is_news) (void)co_await read_control_data(local);  // the data has changed; a failure shows in node()
 }
 
 asio::awaitable<Outcome> spare_manual_work(LocalServer& local, Found found, bool has_upstream) {
@@ -84,14 +85,16 @@ asio::awaitable<Outcome> spare_manual_work(LocalServer& local, Found found, bool
   const auto work = local.board.now().manual_work;
   if (work && !(work->may_follow && has_upstream)) co_return failure(work->what);
   if (work)
-    local.warn("recovery.signal is replaced by standby.signal: this restore has no target, and follows the leader");
+    local.warn(
+        "replacing recovery.signal with standby.signal: this restore has no recovery target, so it will follow the "
+        "primary");
   if (local.configuration.keeps_recovery_settings) co_return Outcome();
   auto read = [file = local.paths().auto_conf()] { return recovery_settings_of(file); };
   const auto removed = co_await on_file_thread(local.files, std::move(read));
   if (!removed.empty()) {
-    local.warn(
-        fmt::format("removing {} from postgresql.auto.conf: what this node needs belongs in postgresql.recovery_conf",
-                    fmt::join(removed, ", ")));
+    local.warn(fmt::format(
+        "removing {} from postgresql.auto.conf: put this node's recovery settings in postgresql.recovery_conf",
+        fmt::join(removed, ", ")));
   }
   co_return Outcome();
 }

@@ -1,4 +1,4 @@
-// Restores and upgrades by hand: the agent neither starts such data, nor adopts the server that works on it.
+// Manual restores and upgrades: the agent neither starts such data, nor adopts the server that works on it.
 #pragma once
 
 #include "postgres/lifecycle/postmaster.hpp"
@@ -6,11 +6,12 @@
 
 namespace matriarch::postgres {
 
-// Sets node().manual_work and the complaint. For data without a server of ours; `found` is what runs there all the
-// same.
+// Sets node().manual_work and the complaint. For data without a server of ours; `found` is whatever runs there
+// nevertheless.
 asio::awaitable<void> look_for_manual_work(LocalServer& local, Found found);
 
-// Before a start. Fails where it would undo such work; else logs which recovery settings of others it removes.
+// Called before a start. Fails if the start would undo such work. Otherwise logs which of the user's recovery settings
+// the start removes.
 asio::awaitable<Outcome> spare_manual_work(LocalServer& local, Found found, bool has_upstream);
 
 }  // namespace matriarch::postgres

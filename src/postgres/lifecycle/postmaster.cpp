@@ -79,7 +79,7 @@ void on_end(Site& site) {
   site.of_configuration.refused.clear();
   if (!site.postmaster.end_expected) {
     kill_orphans(site);
-    site.warn(fmt::format("the postmaster (pid {}) has ended: {}", process.pid, how.value_or("its exit status is not known")));
+    site.warn(fmt::format("the postmaster (pid {}) has exited: {}", process.pid, how.value_or("exit status unknown")));
     if (!was_starting) note_crash(site);
     if (!was_starting) asio::co_spawn(site.executor, learn_why_it_ended(site.shared_from_this()), asio::detached);
   }
@@ -132,7 +132,7 @@ asio::awaitable<void> become_running(std::shared_ptr<Site> site, ProcessId proce
   if (!answered) {
     const Welcome welcome = co_await knock(*site);
     if (welcome != Welcome::kAccepted || !site->postmaster.is(process)) co_return;
-    site->warn(fmt::format("PostgreSQL accepts connections, but not ours: {}", answered.error().what));
+    site->warn(fmt::format("PostgreSQL accepts connections, but the agent could not query it: {}", answered.error().what));
   }
   forget_complaint(*site);
   site->set_state(model::PostgresState::kRunning);
@@ -177,7 +177,7 @@ asio::awaitable<void> follow(std::shared_ptr<Site> site, ProcessId process) {
 
 model::Result<void, std::string> follow_postmaster(const std::shared_ptr<Site>& site, ProcessId process) {
   const auto stat = system::process_stat(process.pid);
-  if (!stat || stat->start_ticks != process.start_ticks) return std::unexpected(std::string("the postmaster has ended"));
+  if (!stat || stat->start_ticks != process.start_ticks) return std::unexpected(std::string("the postmaster has exited"));
   auto pidfd = system::open_pidfd_of(*stat);
   if (!pidfd) return std::unexpected(pidfd.error().message());
 

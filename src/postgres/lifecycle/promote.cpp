@@ -36,12 +36,12 @@ asio::awaitable<Outcome> request_promotion(Site& site) {
     co_await asio::this_coro::throw_if_cancelled(false);
     const bool removed = co_await on_file_thread(site.files, std::move(remove));
     co_await asio::this_coro::throw_if_cancelled(true);
-    const std::string why = is_called_off ? "the promotion was called off" : "PostgreSQL has ended";
-    co_return failure(removed ? why : why + ", and the file promote could not be removed");
+    const std::string why = is_called_off ? "the promotion was cancelled" : "PostgreSQL has exited";
+    co_return failure(removed ? why : why + ", and the promote signal file could not be removed");
   }
   const auto sent = signal_postmaster(site, SIGUSR1);
   if (!sent) co_return failure(sent.error());
-  if (!*sent) co_return failure("PostgreSQL has ended");
+  if (!*sent) co_return failure("PostgreSQL has exited");
   co_return Outcome();
 }
 
@@ -103,8 +103,8 @@ void note_primary(Site& site) {
 asio::awaitable<void> prepare_for_latecomers(std::shared_ptr<Site> site, model::Timeline timeline) {
   auto restore = [path = site->data_directory(), timeline] { return restore_timeline_ends(path, timeline); };
   const auto made = co_await on_file_thread(site->files, std::move(restore));
-  if (!made) co_return site->warn("a standby that was away for two promotions may need a new copy: " + made.error());
-  for (const auto& name : *made) site->info(fmt::format("made {} again, for standbys that were away for two promotions", name));
+  if (!made) co_return site->warn("a standby that missed two promotions may have to be reinitialized: " + made.error());
+  for (const auto& name : *made) site->info(fmt::format("recreated WAL file {}, for standbys that missed two promotions", name));
 }
 
 }  // namespace
@@ -113,7 +113,7 @@ asio::awaitable<Outcome> run_pre_promote(std::shared_ptr<Site> site) {
   const std::string& command = site->postgresql().pre_promote;
   if (command.empty()) co_return Outcome();
   const auto words = split_shell_words(command);
-  if (!words || words->empty()) co_return impossible(fmt::format("pre_promote cannot be split into words: {}", command));
+  if (!words || words->empty()) co_return impossible(fmt::format("could not parse pre_promote as a command line: {}", command));
   Command request{.argv = *words, .captures_output = false, .grace = model::Milliseconds(50)};
   // The lease decides how long there is time; this only bounds a script that never ends.
   const auto outcome = co_await run_child(site->files, std::move(request), deadline_in(model::Milliseconds(600'000)));
@@ -156,7 +156,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
   model::Lsn replayed;
   while (std::chrono::steady_clock::now() < deadline) {
     const Recovery recovery = co_await ask_recovery(*site, deadline);
-    if (!site->is_running()) co_return failure("PostgreSQL ended while it was being promoted; its log tells why");
+    if (!site->is_running()) co_return failure("PostgreSQL exited during the promotion; see its log for the cause");
     if (recovery.is_over) {
       interrupt_cleanup(*site);
       note_primary(*site);
@@ -172,12 +172,12 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
     pace_archive(site, recovery.replayed);
     co_await sleep_for(model::Milliseconds(5));
   }
-  co_return std::unexpected(ports::PostgresError{.what = fmt::format("promotion is not finished, and has replayed nothing for {} ms", timeout.count()), .still_starting = true});
+  co_return std::unexpected(ports::PostgresError{.what = fmt::format("the promotion has not finished, and no WAL was replayed for {} ms", timeout.count()), .still_starting = true});
 }
 
 void interrupt_recovery_end(Site& site) {
   const auto startup = site.is_running() ? ServerProcess::startup_of(site.postmaster.process->pid) : std::nullopt;
-  if (startup && startup->interrupt(RecoveryCommand::kCleanup)) site.warn("ended recovery_end_command: it holds up the promotion");
+  if (startup && startup->interrupt(RecoveryCommand::kCleanup)) site.warn("interrupted recovery_end_command, because it was delaying the promotion");
 }
 
 }  // namespace matriarch::postgres

@@ -23,14 +23,14 @@ struct Prepared {
 Prepared prepare_single_user(const ConfigPaths& paths, int major_version) {
   const std::string& data_directory = paths.data_directory;
   if (is_half_rewound(data_directory))
-    return {.error = "an earlier rewind did not end: the data stays until a new copy replaces it"};
+    return {.error = "an earlier rewind did not finish: the data directory is unusable until it is reinitialized"};
   std::map<std::string, std::string> settings;
   if (const auto content = system::read_file(data_directory + "/postmaster.opts", 1 << 20)) {
     for (const auto& [name, value] : parse_postmaster_options(without_commit_library(*content))) settings[name] = value;
   }
   for (const auto& [name, value] : session_settings({.version = major_version, .is_superuser = true}))
     settings[name] = value;
-  // The derived value may be that of a host which had more memory before its crash.
+  // The derived value may date from before a crash, when the host had more memory.
   if (!model::derived_parameters_in(read_config(paths.conf())).empty())
     settings[model::kSharedBuffers] = model::kSafeSharedBuffers;
   settings["archive_mode"] = "on";
@@ -74,7 +74,7 @@ asio::awaitable<Outcome> recover_single_user(std::shared_ptr<LocalServer> local)
   if (!outcome) co_return failure(outcome.error());
   if (!outcome->success()) {
     local->log(ports::Level::kError,
-               fmt::format("single-user recovery wrote: {} / {}", trim(outcome->output), trim(outcome->errors)));
+               fmt::format("output of single-user recovery: {} / {}", trim(outcome->output), trim(outcome->errors)));
     co_return failure("single-user recovery " + outcome->describe());
   }
   co_return co_await read_control_data(*local);

@@ -1,4 +1,4 @@
-// Crash recovery of a server that nobody may connect to.
+// Crash recovery of a server that no client may connect to.
 #pragma once
 
 #include "postgres/local_server.hpp"

@@ -66,7 +66,7 @@ asio::awaitable<Outcome> prepare_signal_files(Site& site, const StartRequest& re
       return hide_abandoned_wal(path, from, replayed);
     };
     const auto hidden = co_await on_file_thread(site.files, std::move(hide));
-    if (!hidden) site.warn("the server may not find its way to the new timeline: " + hidden.error());
+    if (!hidden) site.warn("the server may be unable to switch to the new timeline: " + hidden.error());
   }
   auto make = [path = site.data_directory(), from = control ? control->checkpoint_timeline : model::Timeline{}]() -> FileResult {
     if (auto removed = remove_newest_stand_ins(path, from); !removed) return removed;
@@ -83,7 +83,7 @@ asio::awaitable<Outcome> prepare_signal_files(Site& site, const StartRequest& re
 asio::awaitable<Outcome> await_running(std::shared_ptr<Site> site, ProcessId process, Deadline deadline) {
   for (;;) {
     const std::uint64_t seen = site->postmaster.state_changed.count();
-    if (!site->postmaster.is(process)) co_return failure("PostgreSQL ended while it was starting");
+    if (!site->postmaster.is(process)) co_return failure("PostgreSQL exited during startup");
     if (!site->board.now().is_starting()) co_return Outcome();
     const bool changed = co_await site->postmaster.state_changed.wait_beyond(seen, deadline);
     if (!changed) co_return std::unexpected(ports::PostgresError{.what = "PostgreSQL is still starting", .still_starting = true});
@@ -98,7 +98,7 @@ asio::awaitable<std::string> why_it_did_not_start(std::shared_ptr<Site> shared, 
   std::vector<std::string> check{"-D", site.data_directory(), "-C", "port", "--config-file=" + site.paths().conf()}, environment{"LC_ALL=C"};
   check.insert(check.end(), arguments.begin(), arguments.end());
   const auto outcome = co_await run_tool(site, "postgres", std::move(check), std::move(environment), site.tool_deadline());
-  co_return outcome && !outcome->success() ? ": " + std::string(trim(outcome->errors)) : "; its log tells why";
+  co_return outcome && !outcome->success() ? ": " + std::string(trim(outcome->errors)) : "; see its log for the cause";
 }
 
 // Only the server knows what its other files, or its build, say of sockets. Asking takes a process: a start that works does without.
@@ -128,7 +128,7 @@ asio::awaitable<void> make_postmaster(std::shared_ptr<Site> site, std::shared_pt
   if (launched && (!birth->is_awaited || fences != site->fences)) {
     // Whoever wanted it was cancelled, or the fence came and could not see it.
     const auto killed = co_await kill_server(*launched, site->directory.real_path, deadline_in(model::Milliseconds(1000)));
-    launched = std::unexpected(killed ? std::string("PostgreSQL was killed while it was being started") : "its start was called off, but it has not ended: " + killed.error());
+    launched = std::unexpected(killed ? std::string("PostgreSQL was killed during startup") : "the start was cancelled, but PostgreSQL has not exited: " + killed.error());
   }
   birth->outcome = std::move(launched);
   site->postmaster.state_changed.notify_all();
@@ -188,7 +188,7 @@ asio::awaitable<Attempt> attempt_start(std::shared_ptr<Site> site, const StartRe
     was_stopped = site->postmaster.end_expected;
   } else {
     const auto how = site->launcher.exit_of(*launched);
-    outcome = failure(fmt::format("PostgreSQL ended at once ({})", how.value_or("its exit status is not known")));
+    outcome = failure(fmt::format("PostgreSQL exited immediately ({})", how.value_or("exit status unknown")));
   }
   if (outcome || outcome.error().still_starting) co_return Attempt{outcome};
   const bool was_killed = site->launcher.exit_of(*launched) == system::describe({.by_signal = true, .value = SIGKILL});
@@ -209,7 +209,7 @@ asio::awaitable<Attempt> attempt_with_small_buffers(std::shared_ptr<Site> site, 
     site->set_state(request.state);
     const Attempt small = co_await attempt_start(site, request, written->arguments, std::move(preload));
     if (small.outcome || small.outcome.error().still_starting) {
-      site->warn(fmt::format("PostgreSQL runs with shared_buffers={}. With the derived value, {}", model::kSafeSharedBuffers, failed.outcome.error().what));
+      site->warn(fmt::format("PostgreSQL is running with shared_buffers={}. With the derived value, {}", model::kSafeSharedBuffers, failed.outcome.error().what));
       site->journal.event("small_buffers", {{"reason", failed.outcome.error().what}});
     }
     if (!small.gave_up) co_return small;
@@ -232,7 +232,7 @@ asio::awaitable<void> put_modes_right(Site& site) {
 
 asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const StartRequest& request) {
   co_await look_at_directory(*site);
-  if (site->major_version() == 0) co_return failure(fmt::format("{} holds no database: PG_VERSION is missing or cannot be read", site->data_directory()));
+  if (site->major_version() == 0) co_return failure(fmt::format("{} is not a valid data directory: PG_VERSION is missing or cannot be read", site->data_directory()));
   co_await put_modes_right(*site);
   const auto unlocked = co_await clear_lock_files(*site);
   if (!unlocked) co_return unlocked;
@@ -243,7 +243,7 @@ asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const Start
 
   auto look = [path = site->data_directory()] { return is_half_rewound(path); };
   const bool half_rewound = co_await on_file_thread(site->files, std::move(look));
-  if (half_rewound) co_return failure(fmt::format("{} was rewound half: it is between two histories and never starts; it will be copied anew", site->data_directory()));
+  if (half_rewound) co_return failure(fmt::format("{} is inconsistent after an interrupted rewind, and cannot be started; it will be reinitialized", site->data_directory()));
 
   const bool is_primary = request.role == model::PostgresRole::kPrimary;
   if (!is_primary || request.keeps_recovery) {
@@ -261,7 +261,7 @@ asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const Start
   // From here on whoever starts this data gets a standby. A server that somebody has started before, as `pg_ctl restart` does, may be a
   // primary: were it to read a file without synchronous_standby_names, it would confirm the commits that wait.
   const Found found = co_await look_for_postmaster(*site);
-  if (found.postmaster) co_return failure("somebody else has started PostgreSQL meanwhile");
+  if (found.postmaster) co_return failure("PostgreSQL has meanwhile been started outside Matriarch");
   if (!is_primary) site->configuration.note_standby();
   site->configuration.host.reset();
   site->configuration.buffers_trouble.clear();
@@ -283,7 +283,7 @@ asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const Start
   // The site's own libraries are in our argument. If one of those was the cause, it may have been taken out meanwhile.
   if (const auto anew = co_await prepare_commit_library(*site); anew && anew != preload) co_return with.outcome;
   site->set_state(request.state);
-  note_library_trouble(*site, "with it, " + with.outcome.error().what);
+  note_library_trouble(*site, "with the module loaded, " + with.outcome.error().what);
   const Attempt without = co_await attempt_start(site, request, written->arguments, std::nullopt);
   // It fails either way, so the library is not the cause.
   if (!without.outcome && !without.outcome.error().still_starting) site->board.change([](model::PostgresNode& node) { node.library_trouble.clear(); });
@@ -340,7 +340,7 @@ asio::awaitable<bool> adopt_running(std::shared_ptr<Site> site) {
   if (site->is_running()) co_return true;  // another look was faster
   if (!found.postmaster || site->board.now().manual_work) co_return false;
   const auto adopted = co_await site->launcher.adopt(*found.postmaster);
-  if (!adopted) site->warn(fmt::format("the postmaster (pid {}) runs, but is not guarded: {}", found.postmaster->pid, adopted.error()));
+  if (!adopted) site->warn(fmt::format("the postmaster (pid {}) is running, but the guardian could not adopt it: {}", found.postmaster->pid, adopted.error()));
   // What was told to promote ended; whether this one leaves recovery its status will show.
   if (site->board.now().role == model::PostgresRole::kPromoted) site->board.set_role(model::PostgresRole::kReplica);
   site->set_state(model::PostgresState::kStarting);

@@ -83,7 +83,7 @@ asio::awaitable<void> look_for_shutdown_checkpoint(std::shared_ptr<Site> site, s
   });
   if (site->is_running()) {
     note_complaint(*site, {model::TroubleKind::kStopWaits,
-                           "the stop waits until archive_command and the standbys have all its WAL"});
+                           "the shutdown is waiting until archive_command and the standbys have all WAL"});
   }
   run_callback(*site, "on_stop");
   co_await site->callbacks.scripts.give_head_start(kHeadStartOfOnStop);
@@ -130,7 +130,7 @@ asio::awaitable<void> end_crash_recovery(std::shared_ptr<Site> site, ProcessId p
     const bool has_recovered = control && control->cluster_state == "in production" && is_forgotten(*site, before, now);
     before = now;
     if (!control || (control->cluster_state != "in crash recovery" && !has_recovered) || !site->postmaster.is(process)) continue;
-    site->warn("PostgreSQL has crashed, and does not end its recovery: stopping it at once");
+    site->warn("PostgreSQL is in crash recovery and does not shut down: requesting an immediate shutdown");
     (void)signal_postmaster(*site, SIGQUIT);  // that it has ended is seen by the stop
     co_return;
   }
@@ -146,7 +146,7 @@ asio::awaitable<void> end_archiving(Site& site, ProcessId process, bool holds_up
   if (site.postmaster.is(process)) dismiss_archiver(process.pid);
   const bool ended = co_await await_end(site, deadline_in(for_one_file));
   if (ended) co_return;
-  site.warn(fmt::format("PostgreSQL has written its last checkpoint, but still waits for archive_command or a standby: ending it, {}", why));
+  site.warn(fmt::format("PostgreSQL has written its shutdown checkpoint, but is still waiting for archive_command or a standby: requesting an immediate shutdown, {}", why));
   (void)signal_postmaster(site, SIGQUIT);  // that it has ended is seen by the caller
 }
 
@@ -161,7 +161,7 @@ asio::awaitable<void> leave_archiving_for_later(Site& site, ProcessId process) {
     const auto control = co_await read_control_data(site);
     is_shut_down = control && site.board.now().control->cluster_state.starts_with("shut down");
   }
-  co_await end_archiving(site, process, true, "so that the restart goes on");
+  co_await end_archiving(site, process, true, "so that the restart can continue");
 }
 
 // The next primary may need this node as its synchronous standby.
@@ -170,7 +170,7 @@ asio::awaitable<void> leave_archiving_to_another(Site& site, ProcessId process, 
     const bool ended = co_await await_end(site, std::min(deadline, deadline_in(model::Milliseconds(200))));
     if (ended || site.closed || left_until(deadline).count() == 0) co_return;
   }
-  co_await end_archiving(site, process, site.settings->dynamic.synchronous_mode_strict, "since the new primary archives the rest");
+  co_await end_archiving(site, process, site.settings->dynamic.synchronous_mode_strict, "because the new primary archives the remaining WAL");
 }
 
 // The signal, then harder ones as time passes. Nobody waits for ever for a process that SIGKILL cannot end.
@@ -185,7 +185,7 @@ asio::awaitable<model::Result<void, std::string>> end_postmaster(std::shared_ptr
   if (request.another_archives) co_await leave_archiving_to_another(*site, process, request, deadline);
   bool ended = co_await await_end(*site, deadline);
   if (!ended && request.mode != ports::StopMode::kImmediate) {
-    site->warn("PostgreSQL did not stop in time: stopping it at once");
+    site->warn("PostgreSQL did not stop in time: requesting an immediate shutdown");
     (void)signal_postmaster(*site, SIGQUIT);  // that it has ended is seen below
     ended = co_await await_end(*site, limit_from_now(request));
   }
@@ -210,7 +210,7 @@ asio::awaitable<ports::ShutdownPositions> positions_after_fence(std::shared_ptr<
   if (request.archives_last_wal) {  // only a shutdown checkpoint tells which file is the last
     auto recovered = co_await recover_single_user(site);
     if (recovered) recovered = co_await read_control_data(*site);
-    if (!recovered) site->warn("the last WAL file cannot be archived: " + recovered.error().what);
+    if (!recovered) site->warn("could not archive the last WAL file: " + recovered.error().what);
   }
   const auto control = site->board.now().control;
   if (!request.on_shutdown_checkpoint || !control || control->checkpoint_timeline != timeline) co_return positions;
@@ -262,7 +262,7 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
     (void)co_await read_control_data(*site);  // a directory without control data has no positions to tell
     co_return (co_await shutdown_positions(*site)).value_or(ports::ShutdownPositions{});
   }
-  if (site->postmaster.file.single_user) co_return failure("a single-user backend works on the data directory: it cannot be stopped");
+  if (site->postmaster.file.single_user) co_return failure("cannot stop PostgreSQL: a single-user server is running in the data directory");
 
   const bool was_primary = site->board.now().is_primary;
   const model::Timeline timeline = site->board.now().timeline;
@@ -275,7 +275,7 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   const ports::StopMode mode = options.request.mode;
   if (options.request.checkpoint_first && mode != ports::StopMode::kImmediate && !site->board.now().is_starting()) {
     const auto done = co_await run_checkpoint(site, limit_from_now(options.request));
-    if (!done) site->warn(fmt::format("before the stop: {}", done.error().what));
+    if (!done) site->warn(fmt::format("the checkpoint before the shutdown failed: {}", done.error().what));
   }
   if (!options.is_restart) site->set_state(model::PostgresState::kStopping);
   const bool gives_way = mode == ports::StopMode::kImmediate && has_trouble(site->board.now().troubles, model::TroubleKind::kDiskStalled);

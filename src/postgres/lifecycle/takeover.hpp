@@ -1,4 +1,4 @@
-// What a standby does to be rid of a silent primary. The contracts are those of ports::Postgres.
+// How a standby disconnects from an unreachable primary, and fences it. The contracts are those of ports::Postgres.
 #pragma once
 
 #include "postgres/local_server.hpp"

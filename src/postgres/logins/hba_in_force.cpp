@@ -30,7 +30,7 @@ SELECT current_setting('ssl') AS ssl, current_setting('matriarch.pools_guarded',
 FROM (SELECT) one LEFT JOIN pg_hba_file_rules() WITH ORDINALITY ON true ORDER BY ordinality)";
 enum class HbaColumn { kSsl, kGuard, kFile, kLoadedAt, kIsInvalid, kLine };
 
-// The view has a mask, where people write its length.
+// The view has a netmask, where people write a prefix length.
 std::string with_prefix_length(std::string line) {
   for (const model::HbaRule& rule : model::parse_hba({line})) {
     if (rule.network && rule.fields.size() > 5)
@@ -75,7 +75,7 @@ asio::awaitable<QueryResult<ServerHba>> server_hba_from(QueryResult<Rows> rows, 
   hba.guards_pools = text(first, HbaColumn::kGuard) == "on";
   for (const Row& row : *rows) {
     if (text(row, HbaColumn::kIsInvalid) == "t")
-      hba.doubt = "the files have an error, which pg_hba_file_rules shows";
+      hba.doubt = "the files contain an error, shown in pg_hba_file_rules";
     else if (std::string line = text(row, HbaColumn::kLine); !line.empty())
       hba.lines.push_back(with_prefix_length(std::move(line)));
   }

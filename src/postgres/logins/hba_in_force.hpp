@@ -1,5 +1,5 @@
-// The pg_hba rules that a server applies, with all that they include. No view shows them: pg_hba_file_rules() parses
-// the files anew. Its result is in force only while the files are valid, and unchanged since the last reload.
+// The pg_hba rules that a server applies, with all included files. No view shows them: pg_hba_file_rules() parses the
+// files again. Its result is in force only while the files are valid, and unchanged since the last reload.
 #pragma once
 
 #include <chrono>
@@ -26,7 +26,8 @@ asio::awaitable<QueryResult<ServerHba>> read_server_hba(LocalServer& local);
 // On a connection of its own.
 asio::awaitable<QueryResult<ServerHba>> read_server_hba(Conninfo conninfo, FileThreads& files, Deadline deadline);
 
-// One of `hba_file` and the files and directories that it names, that has changed after `loaded_at`. Blocking.
+// Returns one that has changed after `loaded_at`, among `hba_file` and the files and directories that it names.
+// Blocking.
 std::optional<std::filesystem::path> hba_file_changed_since(const std::filesystem::path& hba_file,
                                                             std::chrono::system_clock::time_point loaded_at);
 

@@ -40,7 +40,7 @@ asio::awaitable<boost::json::array> needed_logins(std::shared_ptr<const model::S
   logins.emplace_back(needed_login("the agent's replication login", settings->name, own.replication, "", address));
   for (const auto& entry : cluster->members) {
     auto conninfo = parse_conninfo(entry.second.conn_url);
-    // A node that is alone lists logins at itself, in place of the members that will come, or come back.
+    // A node that is alone lists connections to itself, in place of the members that will join or return.
     if (!conninfo || !conninfo->contains("host") || (entry.first == settings->name && cluster->members.size() > 1))
       continue;
     address = co_await own_address_towards(std::move(*conninfo), deadline);

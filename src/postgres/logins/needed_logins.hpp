@@ -1,4 +1,4 @@
-// The logins that this node depends on, as pg_hba sees them.
+// The connections that this node depends on, as pg_hba sees them.
 #pragma once
 
 #include <boost/json.hpp>
@@ -10,9 +10,9 @@
 
 namespace matriarch::postgres {
 
-// Each is {"purpose", "to", "user", "database", "address", "sslmode", "has_password", "has_certificate"}. No database:
-// physical replication. The address is the one it would come from, "local" for a Unix socket, empty if there is no
-// route. Nothing is sent to anybody but the name server.
+// Each is {"purpose", "to", "user", "database", "address", "sslmode", "has_password", "has_certificate"}. No database
+// means physical replication. The address is the source address, "local" for a Unix socket, or empty if there is no
+// route. Nothing is sent, except to the name server.
 asio::awaitable<boost::json::array> needed_logins(std::shared_ptr<const model::Settings> settings,
                                                   std::shared_ptr<const model::Cluster> cluster, Deadline deadline);
 

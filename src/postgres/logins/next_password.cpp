@@ -33,10 +33,10 @@ asio::awaitable<void> try_upstream(LocalServer& local, model::Upstream upstream,
   const auto written = co_await rewrite(local);
   if (written) co_return;
   local.configuration.upstream_takes.clear();
-  local.warn("could not put the password file into use: " + written.error().what);
+  local.warn("could not apply the new password file: " + written.error().what);
 }
 
-// No event tells that another server has replayed an ALTER ROLE, so this polls. It does so rarely while the standby
+// No event reports that another server has replayed an ALTER ROLE, so this polls. It does so rarely while the standby
 // streams, since an open stream needs no password.
 asio::awaitable<void> keep_trying_upstream(std::shared_ptr<LocalServer> local, RewriteFiles rewrite) {
   std::optional<model::Upstream> tried;

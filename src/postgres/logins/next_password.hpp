@@ -1,5 +1,6 @@
-// During a rotation a user has two passwords, and each server takes the one that it has replayed. Our connections try
-// both (Connection::open). Other programs get a password file, which holds one: it is found out for them here.
+// During a rotation a role has two passwords, and each server accepts the one that it has replayed. Our connections try
+// both (Connection::open). Other programs get a password file, which holds only one, so the right one is determined
+// here.
 #pragma once
 
 #include "postgres/formats/conninfo.hpp"
@@ -8,15 +9,15 @@
 
 namespace matriarch::postgres {
 
-// The conninfo with the password that the server takes, for a program that is about to run. Unchanged where there is
-// one password, or the server takes neither.
+// The conninfo with the password that the server accepts, for a program that is about to run. Unchanged if there is
+// only one password, or the server accepts neither.
 asio::awaitable<Conninfo> with_accepted_password(LocalServer& local, Conninfo conninfo);
 
 // As long as this standby has two passwords, they are tried at its upstream in the background. `rewrite` writes the
 // password file again when the answer changes.
 using RewriteFiles = asio::awaitable<Outcome> (*)(LocalServer&);
 void watch_upstream_password(LocalServer& local, RewriteFiles rewrite);
-// With the password that the upstream took last. Never waits.
+// The conninfo with the password that the upstream last accepted. Never waits.
 Conninfo for_wal_receiver(const LocalServer& local, const Conninfo& conninfo);
 
 }  // namespace matriarch::postgres

@@ -6,8 +6,8 @@
 namespace matriarch::postgres {
 namespace {
 
-// The groups are followed by hand: pg_has_role counts a superuser into every group, and pg_hba does not. A process
-// without a client_port is the server's own.
+// Group membership is resolved here, because pg_has_role counts a superuser as a member of every group, and pg_hba does
+// not. A process without a client_port is the server's own.
 constexpr const char* kPresentLogins = R"(
 WITH RECURSIVE present AS (
   SELECT DISTINCT a.usesysid, a.datname, a.client_addr, s.ssl, s.client_dn IS NOT NULL AS has_certificate
@@ -39,7 +39,7 @@ asio::awaitable<model::Result<boost::json::array>> present_logins(std::shared_pt
   for (const Row& row : *rows) {
     boost::system::error_code unreadable;
     logins.push_back(boost::json::parse(row[0].value_or(""), unreadable));
-    if (unreadable) co_return std::unexpected(std::string("the name of a user or a database is no UTF-8"));
+    if (unreadable) co_return std::unexpected(std::string("the name of a role or database is not valid UTF-8"));
   }
   co_return logins;
 }

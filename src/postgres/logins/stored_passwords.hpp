@@ -1,5 +1,5 @@
-// The passwords of the cluster's own users as this node's server has them, and their change. Each call makes a
-// connection of its own, so that no lock holds up the agent's.
+// Reads and changes the passwords of the cluster's own roles on this node's server. Each call opens its own connection,
+// so that no lock blocks the agent's session.
 #pragma once
 
 #include <map>
@@ -14,14 +14,15 @@ namespace matriarch::postgres {
 
 struct StoredPasswords {
   std::map<std::string, std::string> verifiers;     // by user; empty: it has no password
-  std::multimap<std::string, std::string> streams;  // user -> application_name of who receives WAL from here
+  std::multimap<std::string, std::string> streams;  // user -> application_name of each WAL receiver
   bool takes_tls = false;
-  std::vector<std::string> refused_hba;  // why the server would not take each such line of its pg_hba.conf as it is now
+  std::vector<std::string> refused_hba;  // the error of each invalid line in the current pg_hba.conf
 };
 asio::awaitable<model::Result<StoredPasswords>> stored_passwords(std::shared_ptr<const model::Settings> settings,
                                                                  Deadline deadline);
 
-// User -> password, all or none. They reach the server as verifiers of the kind it has: pg_hba may ask for that kind.
+// User -> password, all or none. Each reaches the server as a verifier of the kind that the role has now, because
+// pg_hba may require that kind.
 asio::awaitable<model::Result<void>> store_passwords(std::shared_ptr<const model::Settings> settings,
                                                      std::map<std::string, std::string> passwords,
                                                      StoredPasswords before, Deadline deadline);

@@ -51,7 +51,7 @@ asio::awaitable<model::Result<void, std::string>> DirectLauncher::fence(ProcessI
       (void)system::send_signal(*pidfd, SIGKILL);  // ESRCH: it has ended
       asio::posix::stream_descriptor end(executor_, ::fcntl(pidfd->get(), F_DUPFD_CLOEXEC, 0));
       const bool gone = co_await wait_ready(end, asio::posix::stream_descriptor::wait_read, deadline_in(limit));
-      if (!gone) co_return std::unexpected(std::string("SIGKILL is pending for the postmaster"));
+      if (!gone) co_return std::unexpected(std::string("the postmaster has not exited despite SIGKILL"));
     }
   }
   (void)exit_of(process);

@@ -96,7 +96,7 @@ asio::awaitable<model::Result<void, std::string>> kill_server(ProcessId postmast
     if (now >= deadline || are_held) break;
     co_await sleep_for(model::Milliseconds(2));
   }
-  co_return std::unexpected(fmt::format("still there with SIGKILL pending: {}", names_of(processes)));
+  co_return std::unexpected(fmt::format("these processes have not exited despite SIGKILL: {}", names_of(processes)));
 }
 
 bool is_dying(const ProcessId& postmaster, const std::string& data_directory) {

@@ -23,7 +23,8 @@ std::map<std::string, std::string> libpq_defaults() {
 
 }  // namespace
 
-// PGHOST, PGPORT and PGDATABASE do no harm: every login names its own. PGDATESTYLE is also a setting of the server.
+// PGHOST, PGPORT and PGDATABASE are harmless, because every connection names its own. PGDATESTYLE is also a setting of
+// the server.
 std::vector<std::string> unwelcome_libpq_variables() {
   return {"PGHOSTADDR",
           "PGSERVICE",

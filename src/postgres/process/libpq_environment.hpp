@@ -1,6 +1,6 @@
-// libpq completes every login from the environment, which is often made for psql. Variables for TLS, Kerberos and
-// passwords are welcome. Those that lead to another server or change the session are not, and some of them cannot be
-// overruled by a keyword.
+// libpq completes every connection from the environment, which is often set up for psql. Variables for TLS, Kerberos
+// and passwords are welcome. Those that select another server or change the session are not, and some of them cannot be
+// overridden by a keyword.
 #pragma once
 
 #include <string>

@@ -28,7 +28,7 @@ bool contains_any(std::string_view text, std::initializer_list<std::string_view>
   return std::ranges::any_of(parts, [&](std::string_view part) { return text.contains(part); });
 }
 
-// Clients that come too early or are sent away, processes that end because another one did.
+// Messages about clients that connect too early or are rejected, and processes that exit because another one did.
 bool is_consequence(std::string_view message) {
   return contains_any(message, {"the database system is", "terminating ", "authentication failed", "for database",
                                 "sorry, too many clients", "does not exist"});
@@ -65,7 +65,8 @@ std::string read_end(const std::string& file) {
   return text;
 }
 
-// The logging collector names its files: "stderr log/postgresql.log", then csvlog, then jsonlog. The last tells most.
+// The logging collector lists its files: "stderr log/postgresql.log", then csvlog, then jsonlog. The last has the most
+// detail.
 std::string collected_log(const std::string& data_directory) {
   const std::string names = system::read_file(data_directory + "/current_logfiles", 4096).value_or("");
   const auto lines = lines_of(trim(names));
@@ -150,7 +151,7 @@ ServerLog::Opened ServerLog::open(const std::optional<system::LogPlace>& place) 
   return {.stderr_of_server = std::move(write_end), .copier = std::move(*child)};
 }
 
-// Either end of a pipe can be opened anew through /proc. The writing one polls as an error while there is no reader.
+// Either end of a pipe can be reopened through /proc. The writing end polls as an error while there is no reader.
 system::SystemResult<system::Child> ServerLog::resume(pid_t postmaster,
                                                       const std::optional<system::LogPlace>& place) const {
   const std::string path = fmt::format("/proc/{}/fd/2", postmaster);
@@ -170,7 +171,7 @@ std::optional<system::LogTally> ServerLog::tally() const {
 std::string ServerLog::end(const std::string& data_directory) const {
   std::string text = file_.empty() ? std::string() : system::read_end_of_log(file_).value_or("");
   const std::string collected = collected_log(data_directory);
-  const auto start = collected.rfind(", compiled by ");  // of "starting PostgreSQL", and in no language translated
+  const auto start = collected.rfind(", compiled by ");  // part of "starting PostgreSQL", and never translated
   return text.append("\n").append(collected, start == std::string::npos ? 0 : start);
 }
 

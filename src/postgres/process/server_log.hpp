@@ -1,4 +1,4 @@
-// What the server itself says about its troubles: the end of its log, and the complaint in it.
+// What the server itself says about its faults: the tail of its log, and the error in it.
 #pragma once
 
 #include <optional>
@@ -14,39 +14,40 @@
 
 namespace matriarch::postgres {
 
-// The last message of the server that tells why it cannot start or go on, with its DETAIL and HINT, on one line; empty
-// when there is none. What only follows from it, and what was a client's, does not count.
+// The server's last message that explains why it cannot start or continue, with its DETAIL and HINT, on one line. Empty
+// if there is none. Messages that only follow from that error, or that concern a client, do not count.
 std::string complaint_in(std::string_view log);
 // The same for a standby that runs, but receives no WAL.
 std::string complaint_about_streaming_in(std::string_view log);
-// Of either: what its words tell, or `otherwise`.
+// The kind of fault that the text of either complaint indicates, or `otherwise`.
 model::TroubleKind kind_of_complaint(std::string_view complaint, model::TroubleKind otherwise);
-// That the server asks for a timeline which its upstream is not on, or for the rest of a record that it never had.
+// Whether the server asks for a timeline that its upstream is not on, or for the rest of a record that the upstream
+// never had.
 bool tells_of_other_timeline(std::string_view complaint);
-// That the upstream does not have what comes next here, and never will.
+// Whether the upstream lacks the WAL that this server needs next, and will never have it.
 bool tells_of_missing_wal(std::string_view complaint);
 
-// Reads and starts programs: for the file threads.
+// Reads files and starts programs: for the file threads.
 class ServerLog {
  public:
-  // `copier`: the program that copies a log on (system/log_copy.hpp), with its first arguments; `file`: where it keeps
-  // the end. Without them the server writes where we do, and only what it collects in files of its own is known.
+  // `copier`: the program that forwards a log (system/log_copy.hpp), with its first arguments. `file`: where it keeps
+  // the tail. Without them the server writes to our stderr, and only what its logging collector writes can be read.
   ServerLog() = default;
   ServerLog(std::vector<std::string> copier, std::vector<std::string> environment, std::string file)
       : copier_(std::move(copier)), environment_(std::move(environment)), file_(std::move(file)) {}
 
   struct Opened {
-    system::Fd stderr_of_server;  // none: ours
+    system::Fd stderr_of_server;  // none: the server uses our stderr
     system::Child copier;
-    std::string trouble;  // why there is none, though one is wanted
+    std::string trouble;  // why there is no copier, although one is wanted
   };
-  // With a place the log goes into files there, and not where ours goes.
+  // With a `place`, the log goes into files there instead of to our stderr.
   Opened open(const std::optional<system::LogPlace>& place) const;
-  // A new copier, if nobody reads that server's stderr any more. Else none.
+  // Starts a new copier if no process reads that server's stderr any more. Otherwise returns none.
   system::SystemResult<system::Child> resume(pid_t postmaster, const std::optional<system::LogPlace>& place) const;
-  // Nothing: the log of the server that was started last goes to no files of ours.
+  // Nothing: the most recently started server does not log to our files.
   std::optional<system::LogTally> tally() const;
-  // Of the server that was started last, from its start on.
+  // The tail of the most recently started server's log, from its start on.
   std::string end(const std::string& data_directory) const;
 
  private:

@@ -11,8 +11,8 @@
 namespace matriarch::postgres {
 namespace {
 
-// Stops them first, until no new one appears: one that escaped by a fork would go on writing the file of the next
-// request.
+// Stops the processes first, until no new one appears: a process that escaped by a fork would keep writing the file of
+// the next request.
 void kill_all_below(pid_t shell) {
   constexpr int kMostPasses = 10;
   system::ProcessTree tree(256);
@@ -49,7 +49,7 @@ std::optional<ServerProcess> ServerProcess::find(pid_t postmaster, std::string_v
   return std::nullopt;
 }
 
-// It also reads the configuration again, which is as it was (StartupProcSigHupHandler).
+// The signal also makes it reread the configuration, which is unchanged (StartupProcSigHupHandler).
 void ServerProcess::wake() const {
   signal_process(process_, SIGHUP);
 }
@@ -75,7 +75,7 @@ std::optional<system::ProcessStat> ServerProcess::awaited(RecoveryCommand kind) 
 
 bool ServerProcess::interrupt(RecoveryCommand kind) const {
   const auto shell = awaited(kind);
-  // Only one that has forked is sure to have set its trap.
+  // Only a shell that has forked is sure to have set its trap.
   if (!shell || system::ProcessTree(8).children(shell->pid).empty() || !signal_process(*shell, SIGUSR1)) return false;
   kill_all_below(shell->pid);
   return true;

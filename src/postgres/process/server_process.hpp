@@ -1,4 +1,5 @@
-// The processes of a standby that call the site's commands. Found in /proc, so also while it takes no connections.
+// The processes of a standby that call the user's commands. They are found in /proc, which also works while the server
+// accepts no connections.
 #pragma once
 
 #include <sys/types.h>
@@ -11,7 +12,7 @@
 
 namespace matriarch::postgres {
 
-// Signals this very process, never a later one with its number. False if it has ended.
+// Signals exactly this process, never a later one with the same pid. False if it has exited.
 bool signal_process(const system::ProcessStat& process, int signal);
 
 class ServerProcess {
@@ -30,7 +31,8 @@ class ServerProcess {
   std::optional<system::ProcessStat> awaited(RecoveryCommand kind) const;
   // Makes that command fail. True if there was one.
   bool interrupt(RecoveryCommand kind) const;
-  // The name of the WAL file that it was at when it was found, without the timeline; empty: its title does not tell.
+  // The name of the WAL file that the process was replaying when it was found, without the timeline. Empty if its title
+  // does not show one.
   const std::string& segment() const { return segment_; }
 
  private:

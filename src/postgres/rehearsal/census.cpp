@@ -16,9 +16,9 @@
 namespace matriarch::postgres {
 namespace {
 
-// Rows of kind, name, value, database, state. Health checks queue behind this query, so it waits for no lock.
-// A subscription counts as stalled when its worker has received nothing for wal_receiver_timeout: a worker that still
-// reads would have asked its publisher for an answer after half of that time, and ended after the whole.
+// Rows of kind, name, value, database, state. Health checks queue behind this query, so it waits for no lock. A
+// subscription counts as stalled when its worker has received nothing for wal_receiver_timeout: a worker that still
+// reads would have pinged its publisher after half of that time, and exited at its end.
 constexpr std::string_view kCensusQuery = R"(SET LOCAL lock_timeout = 50;
 SELECT 'setting', name, setting, NULL, NULL FROM pg_settings WHERE name = 'fsync'
 UNION ALL SELECT 'setting', 'library', current_setting('matriarch.subscriptions_protected', true), NULL, NULL
@@ -77,29 +77,29 @@ void judge_subscription(const CensusRow& row, bool has_library, const CensusInpu
   if (in.settings.dynamic.synchronous() && !has_library && waits_for_no_standby(row.value)) {
     probed.fail(
         "subscription_unprotected",
-        fmt::format("has the {}, which confirms rows that no standby has: after a failover they never come", called),
+        fmt::format("has {}, which acknowledges rows before a standby has them: a failover would lose them", called),
         model::NextStep::sql(
             fmt::format("ALTER SUBSCRIPTION {} SET (synchronous_commit = on)", row.name),
-            fmt::format("in the database {}; with matriarch.protect_commits and a restart it is not needed",
+            fmt::format("in database {}; not needed after enabling matriarch.protect_commits and restarting",
                         row.database))
             .on_member());
   }
   if (row.state == "runs") return;
   const bool has_failed = row.state == "failed";
   probed.findings["subscription_stopped"].push_back(
-      {.says = fmt::format("gets nothing for the {}{}", called,
-                           has_failed               ? ": an error has disabled it"
-                           : row.state == "stalled" ? ": its worker is held up, as by a lock"
+      {.says = fmt::format("receives nothing for {}{}", called,
+                           has_failed               ? ": it was disabled by an error"
+                           : row.state == "stalled" ? ": its worker is blocked, for example by a lock"
                                                     : ""),
        .kind = in.is_new_primary && !has_failed ? ProbeFinding::Kind::kExcused : ProbeFinding::Kind::kFailed});
 }
 
 ProbeFinding slot_that_holds_vacuum(const CensusRow& row) {
   ProbeFinding finding{
-      .says = fmt::format("cannot vacuum its catalogs: the slot {} is {} transactions behind", row.name, row.value)};
+      .says = fmt::format("cannot vacuum its catalogs: slot {} is {} transactions behind", row.name, row.value)};
   if (row.state == "false") {
     finding.next = model::NextStep::sql(fmt::format("SELECT pg_drop_replication_slot('{}')", row.name),
-                                        "only if its consumer is gone for good; else start that")
+                                        "only if its consumer is gone permanently; otherwise start the consumer")
                        .on_member();
   }
   return finding;
@@ -122,8 +122,8 @@ void judge_senders(const CensusInputs& in, Probed& probed) {
     for (const model::WalSender* stranger : senders.strangers) {
       under_members_names.insert(stranger);
       probed.fail("stranger_confirms",
-                  fmt::format("streams to another server under the name of {} (user {}, from {}): that could confirm "
-                              "commits which no member has",
+                  fmt::format("streams to an unmanaged WAL receiver that uses the name of {} (user {}, from {}): it "
+                              "could acknowledge commits that no member has",
                               name, stranger->usename, address_of_sender(*stranger)));
     }
   }
@@ -182,7 +182,7 @@ Probed judge_census(const Rows& rows, const CensusInputs& inputs) {
 
 asio::awaitable<Probed> take_census(LocalServer& local, const model::Cluster& cluster,
                                     std::chrono::seconds in_role_for) {
-  // The launcher tries every 5 s, and the publisher may still hold the slot for the primary before.
+  // The launcher tries every 5 s, and the publisher may still hold the slot for the previous primary.
   constexpr std::chrono::seconds kTimeToConnect{15};
   const auto rows = co_await local.session.query(census_query(local.version()), local.tool_deadline());
   if (rows) co_return judge_census(*rows, {*local.settings, cluster, local.board.now(), in_role_for < kTimeToConnect});

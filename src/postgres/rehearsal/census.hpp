@@ -1,5 +1,5 @@
-// The part of the rehearsal that lists whatever could undercut a promise: WAL senders, subscriptions, slots, and the
-// defaults of roles and databases. What breaks a promise is a finding; what the site has chosen is only named.
+// The readiness check that lists whatever could undermine a guarantee: WAL senders, subscriptions, slots, and the
+// defaults of roles and databases. What breaks a guarantee is a finding; what the user has chosen is only listed.
 #pragma once
 
 #include <array>
@@ -14,8 +14,8 @@ namespace matriarch::postgres {
 inline constexpr std::array kChecksOfCensus{"stranger_confirms", "subscription_unprotected", "subscription_stopped",
                                             "slot_holds_vacuum"};
 
-// It has a query of its own, apart from the spot check: DROP SUBSCRIPTION locks a catalog for as long as its publisher
-// is silent. `in_role_for`: how long this server has been a primary, or a standby.
+// Uses a query separate from the spot check, because DROP SUBSCRIPTION locks a catalog for as long as its publisher is
+// unreachable. `in_role_for`: how long this server has been a primary, or a standby.
 asio::awaitable<Probed> take_census(LocalServer& local, const model::Cluster& cluster,
                                     std::chrono::seconds in_role_for);
 

@@ -20,8 +20,8 @@ constexpr const char* kLastCommit =
     "SELECT id, txid_status(id - 1) = 'committed', pg_current_wal_flush_lsn() "
     "FROM txid_snapshot_xmax(txid_current_snapshot()) id";
 
-// A commit is flushed at once only if its transaction has written WAL. A restore point needs no object, and logical
-// decoding shows nothing of it. It does not wait in the server, where nothing could cancel it.
+// A commit is flushed at once only if its transaction has written WAL. A restore point needs no object, and is
+// invisible to logical decoding. The probe does not wait for standbys inside the server, where nothing could cancel it.
 constexpr const char* kProbe =
     "BEGIN READ WRITE; SET LOCAL synchronous_commit = local; SET LOCAL log_min_messages = fatal; "
     "SELECT txid_current(), pg_create_restore_point('matriarch: commit probe'); COMMIT; "
@@ -44,7 +44,7 @@ bool could_be_confirmed(const model::PostgresNode& node) {
   return std::ranges::count_if(node.wal_senders, confirms) >= node.sync_names.num;
 }
 
-// In a session of its own, for health checks queue behind the agent's.
+// Uses a separate session, because health checks queue behind the agent's.
 asio::awaitable<QueryResult<Rows>> commit_probe(const LocalServer& local) {
   const Deadline deadline = deadline_in(kRehearsalPatience);
   const auto connection = co_await Connection::open(rehearsal_conninfo(local), deadline);
@@ -67,7 +67,7 @@ asio::awaitable<QueryResult<void>> CommitWatch::find_commit(LocalServer& local) 
     if (row.at(1) == "t")
       awaited_ = model::parse_lsn(row.at(2).value_or(""));
     else
-      seen_at_.reset();  // perhaps all of them fail
+      seen_at_.reset();  // perhaps all commits fail
   }
   if (awaited_ || has_seen_one_within(1h) || !could_be_confirmed(local.board.now())) co_return QueryResult<void>();
   const auto probed = co_await commit_probe(local);
@@ -77,7 +77,7 @@ asio::awaitable<QueryResult<void>> CommitWatch::find_commit(LocalServer& local) 
   co_return QueryResult<void>();
 }
 
-// One that takes longer is found by the next look.
+// An acknowledgement that takes longer is found by the next check.
 asio::awaitable<void> CommitWatch::await_confirmation(LocalServer& local) {
   const Deadline enough = deadline_in(has_seen_one_within(1h) ? 0ms : 300ms);
   while (awaited_) {
@@ -101,7 +101,7 @@ asio::awaitable<Probed> CommitWatch::look(LocalServer& local, const model::Clust
   Probed probed;
   if (may_write && !awaited_ && !has_seen_one_within(50s)) {
     const auto found = co_await find_commit(local);
-    // A server that is silent, or lets nobody in, is named by other checks.
+    // A server that does not respond, or refuses all connections, is reported by other checks.
     if (!found && !found.error().connection_lost)
       probed.fail("commit_fails", "cannot commit: " + causes_in(found.error().what));
   }

@@ -1,6 +1,6 @@
 // The evidence for "writes possible": a commit that was made since the last change of role, members or settings, at
-// most an hour ago, and that the synchronous standbys have. The applications' own count. Only without one is a probe
-// committed, since WAL costs an idle server a checkpoint and a file in its archive.
+// most an hour ago, and that the synchronous standbys have. The applications' commits count. A probe is committed only
+// if there is none, since WAL costs an idle server a checkpoint and a file in its archive.
 #pragma once
 
 #include <array>
@@ -16,7 +16,7 @@ inline constexpr std::array kChecksOfCommits{"commit_fails"};
 
 class CommitWatch {
  public:
-  // Gives Inventory::commit_seen. `leads`: it holds the lease, and no other member may write.
+  // Sets Inventory::commit_seen. `leads`: this member holds the lease, and no other member may write.
   asio::awaitable<Probed> look(LocalServer& local, const model::Cluster& cluster, bool leads);
 
  private:
@@ -25,8 +25,8 @@ class CommitWatch {
   bool has_seen_one_within(std::chrono::seconds time) const;
 
   std::string occasion_;
-  std::uint64_t next_id_ = 0;          // at the last look; 0: there was none on this occasion
-  std::optional<model::Lsn> awaited_;  // the commit lies below
+  std::uint64_t next_id_ = 0;          // at the last check; 0: there was none on this occasion
+  std::optional<model::Lsn> awaited_;  // the commit lies before this position
   std::optional<Deadline> seen_at_;
 };
 

@@ -1,6 +1,6 @@
 // A server's settings in a form that can be compared with other members', and that anybody may read.
 //
-// They are taken from the files: those count after a restart, and no session's options hide them.
+// They are taken from the files, because those apply after a restart, and no session's options hide them.
 #pragma once
 
 #include <map>
@@ -18,8 +18,8 @@ struct FileSetting {
 };
 using FileSettings = std::map<std::string, FileSetting>;  // by name in lower case
 
-// Names, paths and what only a standby uses are left out. Free text may hold secrets, and is never shown; what
-// ALTER SYSTEM set is told apart by a fingerprint under `key`, a secret that all members share.
+// Names, paths and settings that only a standby uses are left out. Free text may hold secrets, and is never shown.
+// Values set by ALTER SYSTEM are compared by a fingerprint under `key`, a secret that all members share.
 model::ComparedSettings compared_settings(const FileSettings& files, const model::Settings& settings,
                                           const std::string& key);
 bool needs_fingerprints(const FileSettings& files);

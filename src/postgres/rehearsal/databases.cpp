@@ -16,11 +16,11 @@
 namespace matriarch::postgres {
 namespace {
 
-// ---- copies of tables -----------------------------------------------------------------------------------------------
+// ---- copies of tables ----------------------------------------------------------------------------------------------
 //
-// Tables that a subscription has not copied yet. Its main worker runs all the same, also while a copy keeps failing.
+// Tables that a subscription has not copied yet. Its apply worker runs regardless, even while a copy keeps failing.
 
-// Sets `unchanged_since`. Between two tables no worker runs either, so only a copy that gets no further has failed.
+// Sets `unchanged_since`. No worker runs between two tables either, so only a copy that makes no progress has failed.
 ProbeFindings judge_table_copies(const std::string& database, const CopiesBySubscription& before,
                                  CopiesBySubscription& now, std::chrono::steady_clock::time_point at) {
   constexpr std::chrono::seconds kLongestGap{3};
@@ -30,7 +30,7 @@ ProbeFindings judge_table_copies(const std::string& database, const CopiesBySubs
     const bool is_unchanged = earlier != before.end() && earlier->second.tables_left == copies.tables_left;
     copies.unchanged_since = is_unchanged ? earlier->second.unchanged_since : at;
     const bool has_failed = !copies.has_worker && at >= copies.unchanged_since + kLongestGap;
-    findings.push_back({.says = fmt::format("{} the table {} for the subscription {} (database {})",
+    findings.push_back({.says = fmt::format("{} table {} for subscription {} (database {})",
                                             has_failed ? "fails to copy" : "has not yet copied", copies.first_table,
                                             subscription, database),
                         .kind = has_failed ? ProbeFinding::Kind::kFailed : ProbeFinding::Kind::kExcused});
@@ -87,25 +87,25 @@ DatabaseNeeds read_needs(const std::string& database, const Rows& rows, const Da
     if (is_copy || !row[2] || row[2] == row[3]) continue;
     const bool is_default = kind == "database";
     needs.collations.push_back(
-        {.says = fmt::format("has version {} of the {}, but the database {} was sorted by {}: indexes may miss rows",
-                             row[3].value_or("none"), is_default ? "default collation" : "collation " + name, database,
-                             row[2].value_or("")),
-         .next = {
-             fmt::format("give all members the same C library and ICU; if it stays, REINDEX in {}, then ALTER {} {} "
-                         "REFRESH {}VERSION",
-                         database, is_default ? "DATABASE" : "COLLATION", name, is_default ? "COLLATION " : "")}});
+        {.says =
+             fmt::format("has version {} of the {}, but database {} was sorted with version {}: indexes may miss rows",
+                         row[3].value_or("none"), is_default ? "default collation" : "collation " + name, database,
+                         row[2].value_or("")),
+         .next = {fmt::format("install the same C library and ICU on all members; if the difference remains, REINDEX "
+                              "in {}, then ALTER {} {} REFRESH {}VERSION",
+                              database, is_default ? "DATABASE" : "COLLATION", name, is_default ? "COLLATION " : "")}});
   }
   needs.missing_tables = judge_table_copies(database, before.copies, needs.copies, std::chrono::steady_clock::now());
   return needs;
 }
 
-// Notes why a database could not be entered. What an earlier visit found stays.
+// Notes why a database could not be opened. What an earlier visit found is kept.
 void note_vain_visit(const LocalServer& local, const std::string& database, const QueryError& error,
                      DatabaseNeeds& needs) {
-  // A locale of the C library that is missing has no code of its own. Each translation names the function.
+  // A missing locale of the C library has no SQLSTATE of its own. Every translation of the message names setlocale.
   const bool lacks_locale = error.sqlstate == "22023" || error.what.contains("setlocale");
   const bool is_kept_out = error.sqlstate.starts_with("28"), was_dropped = error.sqlstate == "3D000";
-  const std::string says = fmt::format("cannot look into the database {}: {}", database, causes_in(error.what));
+  const std::string says = fmt::format("cannot inspect database {}: {}", database, causes_in(error.what));
   if (lacks_locale) needs.closed_by = causes_in(error.what);
   if (lacks_locale) needs.times_closed = std::min(needs.times_closed + 1, 2);
   if (is_kept_out) needs.refused_under = local.board.now().access_stamp;
@@ -125,7 +125,7 @@ asio::awaitable<QueryResult<Rows>> ask_for_needs(LocalServer& local, Connection&
   co_return co_await query_past_conflicts(**connection, std::move(sql), deadline);
 }
 
-// The new databases, and those visited longest ago. Sound and troubled ones have a quota each, so that a repair shows
+// The new databases, and those visited longest ago. Healthy and faulty ones each have a quota, so that a repair shows
 // soon.
 std::vector<std::string> databases_in_turn(const Databases& databases, const std::string& access_stamp) {
   constexpr int kInOneRound = 8;
@@ -145,7 +145,7 @@ std::vector<std::string> databases_in_turn(const Databases& databases, const std
 
 Databases with_what_is_known(const Rows& names, const Databases& known) {
   const DatabaseNeeds unseen{
-      .not_seen = ProbeFinding{.says = "has not looked into all databases yet", .kind = ProbeFinding::Kind::kExcused}};
+      .not_seen = ProbeFinding{.says = "has not inspected all databases yet", .kind = ProbeFinding::Kind::kExcused}};
   Databases databases;
   for (const Row& row : names) {
     const std::string name = row[0].value_or("");
@@ -154,13 +154,14 @@ Databases with_what_is_known(const Rows& names, const Databases& known) {
   return databases;
 }
 
-// A primary tells it after a second look. So the standbys have had theirs, and it hands over to none that is alike.
+// A primary reports this only after a second visit. By then the standbys have made their first, so the primary does not
+// hand over to a standby with the same fault.
 model::Troubles closed_databases(const Databases& databases, bool is_primary) {
   const auto closed =
       std::ranges::find_if(databases, [&](const auto& one) { return one.second.times_closed > (is_primary ? 1 : 0); });
   if (closed == databases.end()) return {};
   return {{model::TroubleKind::kDatabaseClosed,
-           fmt::format("the database {} cannot be opened: {}", closed->first, closed->second.closed_by)}};
+           fmt::format("database {} cannot be opened: {}", closed->first, closed->second.closed_by)}};
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Who keeps WAL from being removed: the archiver, and slots.
+// What keeps WAL from being removed: the archiver, and slots.
 #pragma once
 
 #include <chrono>
@@ -16,8 +16,8 @@ struct ArchiveQueue {
 };
 ProbeFindings judge_archiver(const ArchiveQueue& queue);
 
-// `usual_wal`: the bytes that the server may keep without any slot. `published`: the leader's slots, if this member
-// only keeps copies of them; else null.
+// `usual_wal`: the bytes that the server may keep without any slot. `published`: the primary's slots, if this member
+// only keeps copies of them; otherwise null.
 ProbeFindings slots_holding_wal(const Status& status, std::uint64_t usual_wal, const model::StatusKey* published,
                                 std::uint64_t budget = 0);
 ProbeFindings lost_slots(const Status& status, const boost::json::object& permanent);

@@ -21,7 +21,7 @@ namespace {
 
 using Inventoried = asio::awaitable<QueryResult<void>>;
 
-// ---- libraries ------------------------------------------------------------------------------------------------------
+// ---- libraries -----------------------------------------------------------------------------------------------------
 //
 // Whether this host has the libraries that its server would load, and which versions of them.
 
@@ -29,7 +29,7 @@ using Inventoried = asio::awaitable<QueryResult<void>>;
 // 18 on "$libdir/name" is searched for like "name".
 constexpr std::string_view kLibrariesHere = R"(
 WITH needed(name, needed_by) AS (SELECT * FROM unnest(ARRAY[{}]::text[], ARRAY[{}]::text[])
-    UNION ALL SELECT plugin::text, 'the slot ' || slot_name FROM pg_replication_slots WHERE plugin IS NOT NULL),
+    UNION ALL SELECT plugin::text, 'slot ' || slot_name FROM pg_replication_slots WHERE plugin IS NOT NULL),
   libdir AS MATERIALIZED (SELECT setting AS path FROM pg_config WHERE name = 'PKGLIBDIR')
 SELECT 'library', short, (
     SELECT size::text FROM libdir, unnest(ARRAY['', '.so']) suffix,
@@ -56,7 +56,7 @@ std::map<std::string, std::string> needed_libraries(const FileSettings& files, c
     }
   }
   for (const auto& [name, needs] : databases) {
-    for (const std::string& library : needs.libraries) needed.emplace(library, "the database " + name);
+    for (const std::string& library : needs.libraries) needed.emplace(library, "database " + name);
   }
   return needed;
 }
@@ -92,7 +92,7 @@ void note_libraries(const Rows& rows, Probed& probed) {
       probed.fail("library_missing", fmt::format("lacks the library {}, which {} needs", name, row[3].value_or("")));
     }
   }
-  for (const std::string& name : missing) versions.erase(name);  // said once
+  for (const std::string& name : missing) versions.erase(name);  // reported only once
   probed.inventory.libraries = std::move(sizes);
   probed.inventory.extensions = std::move(versions);
 }
@@ -128,7 +128,7 @@ constexpr const char* kLocalesOfDatabases = R"(
 SELECT DISTINCT datcollate::text, COALESCE(to_jsonb(d) ->> 'datlocprovider', 'c') = 'c' FROM pg_database d
 UNION SELECT datctype::text, false FROM pg_database)";
 
-// A server opens no database without its locales, and does not start without those of its settings.
+// A server opens no database without its locales, and does not start without the locales in its settings.
 Inventoried list_locales(Connection& connection, const FileSettings& files, const Databases& databases,
                          Probed& probed) {
   const auto rows = co_await query_past_conflicts(connection, kLocalesOfDatabases, deadline_in(kRehearsalPatience));
@@ -156,8 +156,8 @@ constexpr const char* kLinesOfFiles = R"(
 SELECT lower(f.name), f.setting, s.vartype, s.unit, s.boot_val, f.sourcefile LIKE '%/postgresql.auto.conf'
 FROM pg_file_settings f LEFT JOIN pg_settings s ON lower(s.name) = lower(f.name) WHERE f.name IS NOT NULL ORDER BY seqno)";
 
-// For each database of the applications: its name, and the default by ALTER DATABASE, by ALTER ROLE ALL and of the
-// server. The last is NULL where another hides it from this session.
+// For each application database: its name, and the default set by ALTER DATABASE, by ALTER ROLE ALL, and by the
+// server's configuration. The last is NULL if another default hides it from this session.
 constexpr const char* kReadOnlyDefaults = R"(
 WITH defaults AS (SELECT setdatabase, split_part(entry, '=', 2) AS value FROM pg_db_role_setting, unnest(setconfig) entry
     WHERE setrole = 0 AND entry LIKE 'default_transaction_read_only=%'),
@@ -179,7 +179,7 @@ FileSettings read_file_settings(const Rows& lines) {
   return files;
 }
 
-// Single roles, and single databases beside writable ones, are read-only on purpose.
+// Single roles, and single databases next to writable ones, are read-only on purpose.
 ProbeFindings judge_read_only(const Rows& databases, const FileSettings& files) {
   const std::string name = "default_transaction_read_only";
   const FileSetting in_files = files.contains(name) ? files.at(name) : FileSetting{};
@@ -193,24 +193,24 @@ ProbeFindings judge_read_only(const Rows& databases, const FileSettings& files) 
   const std::string says = fmt::format("is read-only: {} is on", name);
   if (row[1] || row[2]) {
     const std::string by = row[1] ? "ALTER DATABASE " + row[0].value_or("") : "ALTER ROLE ALL";
-    return {{.says = fmt::format("{}, by {}", says, by),
+    return {{.says = fmt::format("{}, set by {}", says, by),
              .next = model::NextStep::sql(fmt::format("BEGIN READ WRITE; {} RESET {}; COMMIT", by, name)).on_member()}};
   }
   if (!in_files.is_altered) return {{.says = says}};
-  return {{.says = says + ", by ALTER SYSTEM", .next = step_to_reset(name)}};
+  return {{.says = says + ", set by ALTER SYSTEM", .next = step_to_reset(name)}};
 }
 
-// The key is the "Mock authentication nonce": initdb draws it, every copy has it, and no client can read it.
+// The key is the "Mock authentication nonce": initdb generates it, every copy has it, and no client can read it.
 Inventoried learn_fingerprint_key(LocalServer& local, InventoryMemory& memory) {
   const auto outcome = co_await run_controldata(local);
   if (!outcome) co_return std::unexpected(QueryError{.what = outcome.error()});
   memory.fingerprint_key = control_fields(outcome->output)["Mock authentication nonce"];
   if (memory.fingerprint_key.empty())
-    co_return std::unexpected(QueryError{.what = "pg_controldata gave no answer that can be read"});
+    co_return std::unexpected(QueryError{.what = "could not parse the output of pg_controldata"});
   co_return QueryResult<void>();
 }
 
-// No view tells that OpenSSL rejects a value. Our own files are tried before they are written.
+// No view shows that OpenSSL rejects a value. Our own files are tested before they are written.
 asio::awaitable<void> try_altered_tls(LocalServer& local, const FileSettings& files, InventoryMemory& memory) {
   std::map<std::string, std::string> altered;
   for (const auto& [name, setting] : files) {
@@ -223,7 +223,7 @@ asio::awaitable<void> try_altered_tls(LocalServer& local, const FileSettings& fi
     return names.empty() ? std::string() : try_alterations(program, version, paths, names);
   };
   const auto reason = co_await on_file_thread(local.files, std::move(trial));
-  if (!reason) local.warn("the TLS settings of ALTER SYSTEM could not be tried: " + reason.error());
+  if (!reason) local.warn("could not test the TLS settings made by ALTER SYSTEM: " + reason.error());
   rejected = reason && !reason->empty() ? fmt::format("ALTER SYSTEM SET {}: {}", fmt::join(names, ", "), *reason) : "";
 }
 
@@ -284,7 +284,8 @@ Probed without_login(const LocalServer& local, const QueryError& error, bool is_
       !local.session.refusal_of_new_login().empty() && !local.of_configuration.refused.empty();
   if (is_named_already) finding.kind = ProbeFinding::Kind::kExcused;
   probed.findings["agent_login"].push_back(std::move(finding));
-  note_not_seen(kChecksBehindLogin, {.says = "gets no new session", .kind = ProbeFinding::Kind::kExcused}, probed);
+  note_not_seen(kChecksBehindLogin, {.says = "cannot open a new session", .kind = ProbeFinding::Kind::kExcused},
+                probed);
   return probed;
 }
 
@@ -315,8 +316,9 @@ asio::awaitable<Probed> take_inventory(LocalServer& local, std::shared_ptr<Inven
   if (done) done = co_await list_locales(**connection, files, memory->databases, probed);
   if (!done && is_conflict(done.error()) && !is_retry) co_return co_await take_inventory(local, memory, true);
   if (!done) {
-    note_not_seen(
-        left, {.says = "could not ask its server: " + done.error().what, .kind = ProbeFinding::Kind::kUnknown}, probed);
+    note_not_seen(left,
+                  {.says = "could not query its server: " + done.error().what, .kind = ProbeFinding::Kind::kUnknown},
+                  probed);
   }
   co_return probed;
 }

@@ -1,4 +1,4 @@
-// A new login of the agent at its own server, and what it reads there: settings, libraries, collations.
+// A new connection of the agent to its own server, and what it reads there: settings, libraries, collations.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// Whether the server's log gets into its files: the probe `log_lines_dropped`.
+// Whether the server's log reaches its files: the probe `log_lines_dropped`.
 #pragma once
 
 #include "postgres/local_server.hpp"

@@ -28,27 +28,27 @@ model::NextStep step_to_mend(const FailedLogin& login) {
   if (is_refused_by_pg_hba(error)) {
     return model::NextStep::incomplete(
         "{matriarch} edit-config {cluster}",
-        fmt::format("or the nodes' files and reload: postgresql.pg_hba needs a line for {}", login.user));
+        fmt::format("or edit the nodes' files and reload: postgresql.pg_hba needs a line for {}", login.user));
   }
   if (error.what.contains("no password supplied")) {
-    return {
-        fmt::format("give {} a password in the database and in postgresql.authentication.{} of each node, then reload",
-                    login.user, login.section)};
+    return {fmt::format(
+        "set a password for {} in the database and in postgresql.authentication.{} on each node, then reload",
+        login.user, login.section)};
   }
   if (error.sqlstate == kWrongPassword) {
-    return {
-        fmt::format(
-            "give {} the same password in the database and in postgresql.authentication.{} of each node, then reload",
-            login.user, login.section),
-        "it may also have expired, or the role may be gone"};
+    return {fmt::format("set the same password for {} in the database and in postgresql.authentication.{} on each "
+                        "node, then reload",
+                        login.user, login.section),
+            "the password may also have expired, or the role may not exist"};
   }
   if (error.sqlstate.empty())
-    return {fmt::format("see to the address, firewall and certificates of {}, and to postgresql.authentication.{}",
+    return {fmt::format("check the address, firewall and certificates of {}, and postgresql.authentication.{}",
                         login.where, login.section)};
   return {};
 }
 
-// In a standby cluster, whoever takes over streams from there. The leader's own stream has its own check.
+// In a standby cluster, the next standby leader streams from the primary site. The current leader's stream has its own
+// check.
 std::optional<LoginTarget> first_site(const model::Settings& settings, const model::Cluster& cluster) {
   const auto& remote = settings.dynamic.standby_cluster;
   const model::Member* leader = cluster.leader_member();
@@ -57,7 +57,7 @@ std::optional<LoginTarget> first_site(const model::Settings& settings, const mod
     return std::nullopt;
   const std::string url =
       model::postgres_url(remote->host, remote->port.empty() ? "5432" : remote->port, settings.postgresql.database);
-  return LoginTarget{.source = {.name = model::MemberName("the first site"), .conn_url = url, .remote = true}};
+  return LoginTarget{.source = {.name = model::MemberName("the primary site"), .conn_url = url, .remote = true}};
 }
 
 asio::awaitable<QueryResult<Rows>> log_in_and_run(Conninfo conninfo, std::string statement) {
@@ -77,7 +77,7 @@ Conninfo as_wal_receiver(const LocalServer& local, Conninfo address, bool is_rem
 }
 
 ProbeFinding leaders_hba_is_untried(const std::string& where) {
-  return {.says = fmt::format("cannot try the pg_hba that {} would have as the leader", where),
+  return {.says = fmt::format("cannot test the pg_hba rules that {} would have as the primary", where),
           .kind = ProbeFinding::Kind::kExcused};
 }
 
@@ -92,7 +92,8 @@ void note_failed_login(const FailedLogin& login, const LoginTarget& target, Prob
 
 }  // namespace
 
-// No server has refused, or its SQLSTATE is of the classes "insufficient resources" or "operator intervention".
+// No server has refused the connection, or its SQLSTATE is of the class "insufficient resources" or "operator
+// intervention".
 bool FailedLogin::may_pass() const {
   return error.sqlstate.empty() || error.sqlstate.starts_with("53") || error.sqlstate.starts_with("57");
 }
@@ -104,16 +105,17 @@ ProbeFinding finding_of(const FailedLogin& login) {
   const bool is_full =
       login.error.sqlstate == kTooManyConnections && !cause.contains('"') && !cause.contains("max_wal_senders");
   if (is_full)
-    return {.says = fmt::format("found no free connection at {}", login.where), .kind = ProbeFinding::Kind::kExcused};
-  return {.says = fmt::format("cannot {} as {} at {}: {}", login.error.connection_lost ? "log in" : "work", login.user,
-                              login.where, cause),
+    return {.says = fmt::format("found no free connection slot on {}", login.where),
+            .kind = ProbeFinding::Kind::kExcused};
+  return {.says = fmt::format("cannot {} as {} on {}: {}", login.error.connection_lost ? "log in" : "run queries",
+                              login.user, login.where, cause),
           .next = step_to_mend(login),
           .kind = login.may_pass() && !login.is_retry ? ProbeFinding::Kind::kUnknown : ProbeFinding::Kind::kFailed};
 }
 
 std::vector<LoginTarget> login_targets(const model::Settings& settings, const model::Cluster& cluster,
                                        bool can_be_rewound) {
-  // A standby cluster is rewound from the first site.
+  // A standby cluster is rewound from the primary site.
   const bool rewinds = settings.postgresql.use_pg_rewind && can_be_rewound && !settings.dynamic.standby_cluster;
   std::vector<LoginTarget> targets;
   if (settings.tags.nostream() && !rewinds) return targets;
@@ -138,7 +140,7 @@ asio::awaitable<Probed> rehearse_logins(LocalServer& local, LoginTarget target, 
   const std::string replicator = local.postgresql().replication.username, rewinder = rewind_user(local).username;
   Conninfo as_rewind = source_conninfo(*local.settings, target.source, rewind_user(local)).value_or(Conninfo());
   if (as_rewind.empty()) {
-    probed.fail("replication_login", "cannot read the connect_address of " + where);
+    probed.fail("replication_login", "cannot parse the connect_address of " + where);
     co_return probed;
   }
   Conninfo as_receiver = as_wal_receiver(local, as_rewind, target.source.remote);
@@ -149,7 +151,7 @@ asio::awaitable<Probed> rehearse_logins(LocalServer& local, LoginTarget target, 
   if (!target.needs_rewind) co_return probed;
   if (!identity && identity.error().sqlstate.empty()) {
     probed.findings["rewind_login"].push_back(
-        {.says = "does not reach " + where, .kind = ProbeFinding::Kind::kExcused, .if_serving = where});
+        {.says = "cannot reach " + where, .kind = ProbeFinding::Kind::kExcused, .if_serving = where});
     co_return probed;
   }
   as_rewind["options"] = session_options({.version = local.version(), .statement_timeout = kShortStatement});
@@ -157,9 +159,9 @@ asio::awaitable<Probed> rehearse_logins(LocalServer& local, LoginTarget target, 
   if (!read) {
     note_failed_login({rewinder, where, "rewind", read.error(), is_retry}, target, probed);
   } else if (read->at(0).at(0) != "on") {
-    probed.fail("rewind_login", fmt::format("could not be rewound from {}: full_page_writes is off there", where),
+    probed.fail("rewind_login", fmt::format("cannot be rewound from {}: full_page_writes is off there", where),
                 model::NextStep::command("{matriarch} edit-config {cluster} -p full_page_writes=on",
-                                         "or switch use_pg_rewind off"));
+                                         "or turn off use_pg_rewind"));
   }
   co_return probed;
 }

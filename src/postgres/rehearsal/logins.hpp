@@ -1,4 +1,5 @@
-// The logins that this member would need at another server after a failover, tried with what each is for.
+// The connections that this member would need to another server after a failover, each tested with the statements that
+// it would run.
 #pragma once
 
 #include <array>
@@ -14,15 +15,15 @@ inline constexpr model::Milliseconds kRehearsalPatience{5'000};
 
 struct LoginTarget {
   ports::Source source;
-  std::string stamp;  // changes when logins there may fare differently
+  std::string stamp;  // changes when connections there may fare differently
   bool needs_rewind = false;
-  bool has_other_pg_hba = false;  // than it would have as the leader
+  bool has_other_pg_hba = false;  // than it would have as the primary
 };
 // The members that run, and that this one may have to follow.
 std::vector<LoginTarget> login_targets(const model::Settings& settings, const model::Cluster& cluster,
                                        bool can_be_rewound);
 
-// `is_retry`: the last attempt wanted one. To get no answer once is no failure yet.
+// `is_retry`: the last attempt asked for a retry. A single timeout is not a failure yet.
 asio::awaitable<Probed> rehearse_logins(LocalServer& local, LoginTarget target, bool is_retry);
 
 struct FailedLogin {

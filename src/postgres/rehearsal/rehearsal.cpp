@@ -29,7 +29,7 @@ namespace matriarch::postgres {
 namespace {
 
 constexpr model::Milliseconds kAskerWaits{700};
-constexpr model::Milliseconds kChangesSettle{1'000};   // a failover has the processor first, and is many changes
+constexpr model::Milliseconds kChangesSettle{1'000};   // a failover makes many changes, and needs the processor first
 constexpr model::Milliseconds kBetweenSpotChecks{50};  // anybody may ask, as often as they like
 constexpr model::Milliseconds kUntilSecondLook{10'000};
 constexpr const char* kLocales = "/usr/lib/locale";  // of the C library
@@ -153,14 +153,16 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     Probed probed = seen ? seen->probed : without_spot_check(seen.error());
     ProbeFindings of_address = co_await look_for_virtual_ip(*local_, holds_lease());
     if (virtual_ip_waits_)
-      of_address.push_back({.says = "has a change of the virtual IP (matriarch.vip) in its file that is not in force"});
+      of_address.push_back(
+          {.says =
+               "has a change to the virtual IP (matriarch.vip) in its configuration file that is not in effect yet"});
     probed.findings["virtual_ip"] = std::move(of_address);
     ProbeFindings& of_file = probed.findings["file_refused"] = {};
     for (const std::string& mistake : mistakes_in_file_)
-      of_file.push_back({.says = "would not start again: " + mistake});
+      of_file.push_back({.says = "would fail to restart: " + mistake});
     ProbeFindings& of_secrets = probed.findings["placeholder_secret"] = {};
     if (const std::string keys = model::keys_with_placeholders(*local_->settings); !keys.empty())
-      of_secrets.push_back({.says = "has the placeholder of a sample in " + keys});
+      of_secrets.push_back({.says = "still has a sample's placeholder as the secret in " + keys});
     if (seen) {
       Probed of_files = co_await look_at_server_files(*local_, seen->tls);
       probed.findings.merge(of_files.findings);
@@ -183,7 +185,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     const auto load = counted ? counted->inventory.census.value_or(model::Census()).load : std::nullopt;
     local_->board.change([&](model::PostgresNode& node) { node.load = load; });
     trials.census.end(std::move(counted), steady_now());
-    // Also without a spot check, which a lock on a catalog keeps from its work.
+    // This also runs when the spot check has failed, which a lock on a catalog can cause.
     trials.sessions.begin({}, steady_now());
     std::optional<Probed> of_sessions;
     if (seen || !seen.error().connection_lost) of_sessions = co_await look_at_sessions(load);
@@ -191,7 +193,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     if (seen) co_await look_at_writes(trials, *cluster);
   }
 
-  // A calm server is asked nothing more.
+  // A server whose load cannot produce a finding is not queried further.
   asio::awaitable<Probed> look_at_sessions(std::optional<model::ServerLoad> load) {
     const model::DynamicSettings& dynamic = local_->settings->dynamic;
     const SessionPatience patience{dynamic.lock_queue_after, dynamic.old_transaction_after};
@@ -227,7 +229,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
       begin({trials_, &trials.inventory}, occasion,
             take_inventory(*local_, trials.memory, trials.inventory.is_retry()));
     }
-    // Nothing tells when a router changes: it is asked with a spot check, at most once a second.
+    // No event reports that a router has changed, so routers are queried with each spot check, at most once a second.
     const auto second = std::chrono::floor<std::chrono::seconds>(spot_checked_at_.time_since_epoch()).count();
     if ((looks_at_routers() || trials.is_primary) && trials.routers.is_due(own + std::to_string(second), steady_now()))
       begin({trials_, &trials.routers}, own + std::to_string(second),
@@ -241,7 +243,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     }
   }
 
-  // Each by itself: a silent member holds up nothing else.
+  // Each trial runs independently, so that an unreachable member delays nothing else.
   void begin(const std::shared_ptr<Trial>& trial, std::string occasion, asio::awaitable<Probed> work) {
     trial->begin(std::move(occasion), steady_now());
     asio::co_spawn(
@@ -280,7 +282,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
   bool virtual_ip_waits_ = false;
   std::vector<std::string> mistakes_in_file_;
   Deadline spot_checked_at_, next_round_ = deadline_in(Trial::kPeriod);
-  std::uint64_t round_ = 0;     // a new one makes everything due
+  std::uint64_t round_ = 0;     // a new round makes everything due
   std::uint64_t answered_ = 0;  // the count of asked_ before the last spot check
   Event stirred_, asked_, progressed_;
   std::shared_ptr<Trials> trials_ = std::make_shared<Trials>();

@@ -1,4 +1,5 @@
-// Tries what the next failover would need (docs/reference/readiness-checks.md). It only tells: no rule depends on it.
+// The readiness checks: tests what the next failover would need (docs/reference/readiness-checks.md). It only reports,
+// and no rule depends on it.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -10,16 +11,18 @@
 
 namespace matriarch::postgres {
 
-// On the executor of the instance, and at work until that is gone. `board` outlives the instance.
+// Runs on the executor of the instance, until the instance is gone. `board` outlives the instance.
 class Rehearsal {
  public:
   Rehearsal(const Instance& instance, const ports::Board& board);
 
-  // To be called after each snapshot. Results that it outdates are renewed a second later, or when somebody asks.
+  // To be called after each snapshot. Results that the snapshot makes obsolete are renewed a second later, or on
+  // request.
   void follow_board();
   // Whether the file has another matriarch.vip than the one in force, which a reload does not change.
   void note_virtual_ip(bool waits_for_restart);
-  // After each reload, also one that was refused: why the agent would not start with the file. None: it would.
+  // Called after each reload, even a refused one, with the reasons why the agent would not start with the file. None:
+  // it would start.
   void note_mistakes_in_file(std::vector<std::string> mistakes);
   // {"probes": ..., "inventory": ...}, for /matriarch/status. Waits up to 0.7 s for what is due. Any thread may
   // make the coroutine.

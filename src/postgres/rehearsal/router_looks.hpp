@@ -1,4 +1,4 @@
-// What the primary learns by asking one router.
+// What the primary learns by querying one router.
 #pragma once
 
 #include <memory>
@@ -17,7 +17,7 @@ struct RouterLook {
   boost::json::array ports;  // for each: port, leads_to, clients, waiting
 };
 
-// A router without a name is the site's own, and may serve other clusters too.
+// A router without a name is the user's own, and may serve other clusters too.
 asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings> settings,
                                            std::shared_ptr<const model::Cluster> cluster, model::Router router);
 asio::awaitable<RouterLook> look_at_proxy(std::string primary, model::Router router);

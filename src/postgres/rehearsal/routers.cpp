@@ -29,37 +29,43 @@ void judge_access(const ServerHba& server, const std::vector<model::HbaRule>& ru
                   const model::Settings& settings, Probed& probed) {
   using Kind = ProbeFinding::Kind;
   if (!server.doubt.empty() && router.kind != model::RouterKind::kDirect) {
-    probed.excuse("router_bypasses_hba", fmt::format("cannot tell whether {} applies the pg_hba that is in force: {}",
-                                                     router.title(), server.doubt));
+    probed.excuse("router_bypasses_hba",
+                  fmt::format("cannot tell whether {} enforces the pg_hba rules that are in effect: {}", router.title(),
+                              server.doubt));
   }
   const model::RouterAccess access(router, settings.name.text, server.takes_tls, users_of_members(settings.postgresql));
   for (const model::TrustingLine& line : access.trusting_lines(rules)) {
     probed.findings["router_trusted"].push_back(
-        {.says = fmt::format("{} the address of {} by '{}': {}", line.is_certain ? "trusts" : "may trust",
-                             router.title(), line.rule.text, access.danger()),
+        {.says = fmt::format("{} the address of {} in the pg_hba rule '{}': {}",
+                             line.is_certain ? "trusts" : "may trust", router.title(), line.rule.text, access.danger()),
          .kind = line.is_certain ? Kind::kFailed : Kind::kExcused});
   }
   const auto again = router.route_again();
   if (const auto bypasses = access.bypasses(rules); !bypasses.empty()) {
     probed.fail("router_bypasses_hba",
-                fmt::format("keeps out whom {} lets in: {}", router.title(), model::first_few(bypasses)),
+                fmt::format("has pg_hba rules that reject clients which {} lets through: {}", router.title(),
+                            model::first_few(bypasses)),
                 router.follows_hba() ? model::NextStep() : again);
   }
   for (const std::string& line : access.widened_lines(rules)) {
-    probed.fail("router_shut_out",
-                fmt::format("has '{}'. {} cannot know those addresses, and applies it to all other hosts",
-                            model::without_secrets(line), router.title()),
-                model::NextStep::incomplete(again.action + " --clients NETWORK", "or write that line with addresses")
-                    .on(again.host));
+    probed.fail(
+        "router_shut_out",
+        fmt::format(
+            "has the pg_hba rule '{}'. {} cannot resolve those addresses, and applies the rule to all other hosts",
+            model::without_secrets(line), router.title()),
+        model::NextStep::incomplete(again.action + " --clients NETWORK", "or use explicit addresses in that rule")
+            .on(again.host));
   }
   if (router.pools_transactions() && !server.guards_pools && !router.may_be_unguarded) {
     probed.fail("pool_unguarded",
-                fmt::format("runs without the library that guards the transaction pool of {}", router.title()));
+                fmt::format("runs without the matriarch_commits module, which guards the transaction pool of {}",
+                            router.title()));
   }
   const model::HbaVerdict login = access.own_login(rules);
   if (login.kind != model::HbaVerdict::kRefused) return;
   probed.fail("router_shut_out",
-              fmt::format("keeps {} from reading the users: {}", router.title(), model::without_secrets(login.why)),
+              fmt::format("has pg_hba rules that keep {} from reading the list of users: {}", router.title(),
+                          model::without_secrets(login.why)),
               model::NextStep::command(fmt::format("{{matriarch}} hba add --first '{}'", access.line_for_own_login())));
 }
 
@@ -68,9 +74,10 @@ std::vector<model::Router> routers_to_ask(const model::Settings& settings, Probe
   std::vector<model::Router> routers;
   for (model::Router& router : model::routers_in(settings.dynamic.document)) {
     if (router.is_pooler() && !std::ranges::contains(settings.pgbouncer.hosts, router.address)) {
-      probed.fail("router_astray",
-                  fmt::format("lacks {} in matriarch.pgbouncer, and can neither ask nor pause it", router.name),
-                  router.route_again());
+      probed.fail(
+          "router_astray",
+          fmt::format("lacks {} in matriarch.pgbouncer, so it can neither query nor pause that router", router.name),
+          router.route_again());
     } else if (router.kind != model::RouterKind::kDirect) {
       routers.push_back(std::move(router));
     }
@@ -82,7 +89,7 @@ std::vector<model::Router> routers_to_ask(const model::Settings& settings, Probe
   return routers;
 }
 
-// In the order of `routers`. Nothing for one whose look has not ended in time.
+// In the order of `routers`. Nothing for a router whose check has not finished in time.
 asio::awaitable<std::vector<std::optional<RouterLook>>> ask_routers(std::shared_ptr<const model::Settings> settings,
                                                                     std::shared_ptr<const model::Cluster> cluster,
                                                                     std::vector<model::Router> routers) {
@@ -139,8 +146,9 @@ asio::awaitable<Probed> look_at_routers(LocalServer& local, std::shared_ptr<cons
   const std::vector<model::Router> routers = routers_to_ask(*settings, probed);
   if (!is_primary) co_return probed;
   if (model::import_route_in(settings->dynamic.document).is_closed) {
-    probed.findings["router_astray"].push_back({.says = "is closed by an import, so the routers lead to its other side",
-                                                .kind = ProbeFinding::Kind::kExcused});
+    probed.findings["router_astray"].push_back(
+        {.says = "is the inactive side of an import, so the routers point to the writable side",
+         .kind = ProbeFinding::Kind::kExcused});
     co_return probed;
   }
 
@@ -149,7 +157,7 @@ asio::awaitable<Probed> look_at_routers(LocalServer& local, std::shared_ptr<cons
   for (std::size_t i = 0; i < routers.size(); ++i) {
     const std::optional<RouterLook>& look = looks[i];
     if (!look) {
-      probed.fail("router_astray", "gets no answer from " + routers[i].title());
+      probed.fail("router_astray", "gets no response from " + routers[i].title());
       continue;
     }
     note_look(routers[i], *look, probed);

@@ -1,5 +1,5 @@
-// Whether the routers work, and let in only whom they should: the PgBouncers of `matriarch.pgbouncer`, and all that
-// `matriarch.routers` lists.
+// Whether the routers work, and admit only the clients that they should: the PgBouncers of `matriarch.pgbouncer`, and
+// all that `matriarch.routers` lists.
 #pragma once
 
 #include <array>
@@ -17,9 +17,10 @@ inline constexpr std::array kChecksOfRouters{"router_astray",       "router_paus
 
 bool has_routers(const model::Settings& settings);
 
-// Each member judges its own pg_hba, for it may lead next. The primary also asks the routers, all at once: a silent one
-// holds up no other. Its inventory has their ports as `ways_in`, and what a proxy can follow of its pg_hba.
-// `generate haproxy` reads the latter, so the primary provides it without any listed router too.
+// Each member checks its own pg_hba, because it may be the next primary. The primary also queries the routers,
+// concurrently, so that an unreachable one delays no other. Its inventory has their ports as `ways_in`, and the part of
+// its pg_hba that a proxy can enforce. `generate haproxy` reads that part, so the primary provides it even if no router
+// is listed.
 asio::awaitable<Probed> look_at_routers(LocalServer& local, std::shared_ptr<const model::Cluster> cluster,
                                         bool is_primary);
 

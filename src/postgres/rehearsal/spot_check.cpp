@@ -82,7 +82,7 @@ SpotCheck read_spot_check(const Row& row, const LocalServer& local, const model:
       .key = text(SpotColumn::kKey),
       .loaded_at = std::chrono::system_clock::time_point(std::chrono::milliseconds(number(SpotColumn::kLoadedAt)))};
   Probed& probed = spot_check.probed;
-  if (text(SpotColumn::kIsFull) == "t") probed.fail("connections_used_up", "has no free connection");
+  if (text(SpotColumn::kIsFull) == "t") probed.fail("connections_used_up", "has no free connection slots");
   const ArchiveQueue queue{
       .files = number(SpotColumn::kReadyFiles),
       .oldest_waits = std::min(std::chrono::seconds(number(SpotColumn::kOldestWaits)), in_role_for),
@@ -107,10 +107,9 @@ ProbeFindings virtual_ip_trouble(const model::VipSettings& vip, bool leads) {
   if (::if_nametoindex(vip.interface.c_str()) == 0) {
     return {
         {.says = fmt::format("has no interface {} for the virtual IP {}", vip.interface, vip.address),
-         .next =
-             model::NextStep{"bring the interface back, or mend matriarch.vip and restart the service"}.on_member()}};
+         .next = model::NextStep{"restore the interface, or fix matriarch.vip and restart the service"}.on_member()}};
   }
-  // The guardian sets it for seconds. What lasts longer was set by somebody else.
+  // The guardian sets the address with a lifetime of seconds. An address that lasts longer was set by somebody else.
   const std::chrono::seconds life(leads ? 0 : 60);
   const auto is_here = system::InterfaceAddress::parse(vip.address, vip.interface).and_then([&](const auto& address) {
     return address.outlives(life);
@@ -119,9 +118,10 @@ ProbeFindings virtual_ip_trouble(const model::VipSettings& vip, bool leads) {
     return {
         {.says = "could not list its addresses: " + is_here.error().message(), .kind = ProbeFinding::Kind::kUnknown}};
   if (*is_here == leads) return {};
-  if (leads) return {{.says = fmt::format("leads, but the virtual IP {} is not on {}", vip.address, vip.interface)}};
+  if (leads)
+    return {{.says = fmt::format("is the primary, but the virtual IP {} is not on {}", vip.address, vip.interface)}};
   return {
-      {.says = fmt::format("does not lead, but has the virtual IP {}", vip.address),
+      {.says = fmt::format("is not the primary, but has the virtual IP {}", vip.address),
        .next =
            model::NextStep::command(fmt::format("ip address del {} dev {}", vip.address, vip.interface)).on_member()}};
 }
@@ -129,13 +129,13 @@ ProbeFindings virtual_ip_trouble(const model::VipSettings& vip, bool leads) {
 // As PostgreSQL judges a key (be-secure-common.c, check_ssl_key_file_permissions).
 std::string fault_of_key(const struct stat& key) {
   const bool is_roots = key.st_uid == 0;
-  if (!is_roots && key.st_uid != ::geteuid()) return "belongs neither to PostgreSQL's user nor to root";
+  if (!is_roots && key.st_uid != ::geteuid()) return "is owned neither by PostgreSQL's user nor by root";
   const mode_t forbidden = is_roots ? S_IWGRP | S_IXGRP | S_IRWXO : S_IRWXG | S_IRWXO;
   if ((key.st_mode & forbidden) == 0) return {};
-  return fmt::format("is open to others, and needs mode {}", is_roots ? "640" : "600");
+  return fmt::format("has group or world access, and needs mode {}", is_roots ? "640" : "600");
 }
 
-// Returns whether one of the two files is newer than what the server has read, and it could read them.
+// Returns whether one of the two files is newer than what the server has loaded, and both are usable.
 bool look_at_tls(const TlsInUse& tls, const std::filesystem::path& data, Probed& probed) {
   ProbeFindings& unusable = probed.findings["tls_file_unusable"];
   if (tls.certificate.empty()) return false;
@@ -143,14 +143,14 @@ bool look_at_tls(const TlsInUse& tls, const std::filesystem::path& data, Probed&
     const std::string path = data / name;
     struct stat file{};
     if (::stat(path.c_str(), &file) == 0 && ::access(path.c_str(), R_OK) == 0) return file;
-    unusable.push_back({.says = fmt::format("has a server that would not start again: it cannot read {}", path)});
+    unusable.push_back({.says = fmt::format("has a server that would fail to restart: it cannot read {}", path)});
     return std::nullopt;
   };
   const auto key = stat_of(tls.key), certificate = stat_of(tls.certificate);
   if (const std::string fault = key ? fault_of_key(*key) : ""; !fault.empty())
-    unusable.push_back({.says = fmt::format("has a server that would not start again: its key {} {}", tls.key, fault)});
-  // By the inode's time, which a file that was written earlier and moved here has too. A time in the future comes from
-  // another host's clock, and would ask for a reload at every look.
+    unusable.push_back({.says = fmt::format("has a server that would fail to restart: its key {} {}", tls.key, fault)});
+  // By the inode's time, which also changes when an older file is moved here. A time in the future comes from another
+  // host's clock, and would cause a reload at every check.
   const auto is_new = [&](const struct stat& file) {
     const auto changed_at =
         std::chrono::system_clock::from_time_t(file.st_ctim.tv_sec) + std::chrono::nanoseconds(file.st_ctim.tv_nsec);
@@ -206,9 +206,9 @@ asio::awaitable<ProbeFindings> look_for_newer_program(LocalServer& local) {
       co_await run_tool(local, "postgres", std::move(arguments), std::move(environment), local.tool_deadline());
   const int installed = said ? parse_version_output(said->output).value_or(0) : 0;
   const auto text_of = [](int version) { return fmt::format("{}.{}", version / 10000, version % 10000); };
-  ProbeFinding finding{.says = "runs a PostgreSQL whose program has been replaced since its start"};
+  ProbeFinding finding{.says = "runs a PostgreSQL binary that has been replaced since the server started"};
   if (installed > local.version() && installed / 10000 == local.version() / 10000) {
-    finding.says = fmt::format("runs PostgreSQL {}, and {} is installed", text_of(local.version()), text_of(installed));
+    finding.says = fmt::format("runs PostgreSQL {}, but {} is installed", text_of(local.version()), text_of(installed));
     finding.next = model::NextStep::command("{matriarch} upgrade-minor {cluster} --to " + text_of(installed));
   }
   co_return ProbeFindings(1, finding);
@@ -221,13 +221,13 @@ asio::awaitable<Probed> look_at_server_files(LocalServer& local, TlsInUse tls) {
     const bool is_renewed = look_at_tls(tls, paths.data_directory, probed);
     ProbeFindings& edited = probed.findings["hba_edited"];
     if (writes_hba && was_edited(read_config(paths.hba())))
-      edited.push_back({.says = "has a pg_hba.conf that was edited by hand, so `hba list` does not show its rules"});
+      edited.push_back({.says = "has a pg_hba.conf that was edited manually, so `hba list` does not show its rules"});
     return std::pair(probed, is_renewed);
   };
   const auto [probed, is_renewed] = co_await on_file_thread(local.files, std::move(look));
   if (is_renewed) {
     const Outcome sent = send_reload(local);
-    sent ? local.info("PostgreSQL reloads: its certificate was renewed") : local.warn(sent.error().what);
+    sent ? local.info("reloading PostgreSQL, because its certificate was renewed") : local.warn(sent.error().what);
   }
   co_return probed;
 }

@@ -1,5 +1,5 @@
-// The part of the rehearsal that needs no new login: one short query in the agent's own session, and a few looks at
-// this host. It runs whenever somebody asks.
+// The readiness check that needs no new connection: one short query in the agent's own session, and a few checks of
+// this host. It runs on every request.
 #pragma once
 
 #include <array>
@@ -36,17 +36,17 @@ struct SpotCheck {
 asio::awaitable<QueryResult<SpotCheck>> spot_check_server(LocalServer& local, const model::Cluster& cluster,
                                                           std::chrono::seconds in_role_for);
 
-// Whether the virtual IP is here if this member leads, or could be set if not.
+// Whether the virtual IP is here if this member is the primary, or could be set if it is not.
 asio::awaitable<ProbeFindings> look_for_virtual_ip(LocalServer& local, bool leads);
 
-// Whether the site's own programs, which a failover would run, could be started.
+// Whether the user's own programs, which a failover would run, could be started.
 asio::awaitable<ProbeFindings> look_for_scripts(LocalServer& local);
 
 // Whether the server was started from a program that has been replaced since.
 asio::awaitable<ProbeFindings> look_for_newer_program(LocalServer& local);
 
-// Looks at the files that people change by hand, and of which a running server says nothing: its certificate, its key
-// and pg_hba.conf. Gives the findings of `tls_file_unusable` and `hba_edited`, and has a renewed certificate loaded.
+// Checks the files that people change manually, and about which a running server says nothing: its certificate, its key
+// and pg_hba.conf. Returns the findings of `tls_file_unusable` and `hba_edited`, and reloads a renewed certificate.
 asio::awaitable<Probed> look_at_server_files(LocalServer& local, TlsInUse tls);
 
 }  // namespace matriarch::postgres

@@ -19,8 +19,8 @@ constexpr const char* kAges = R"(SET LOCAL lock_timeout = 50;
 UNION ALL (SELECT quote_ident(datname), mxid_age(datminmxid), current_setting('autovacuum_multixact_freeze_max_age')
   FROM pg_database ORDER BY 2 DESC LIMIT 1))";
 
-// Of all that hold back vacuum, the oldest: its age, what it is, and the statement that ends it. Anybody may read a
-// finding, so it has neither the text of a query nor the name of a prepared transaction.
+// The oldest of the things that hold back vacuum: its age, what it is, and the statement that ends it. Anybody may read
+// a finding, so it has neither the text of a query nor the name of a prepared transaction.
 constexpr const char* kOldestHolder = R"(SET LOCAL lock_timeout = 50;
 SELECT GREATEST(age(backend_xid), age(backend_xmin)), format('the session with pid %s', pid),
     format('SELECT pg_terminate_backend(%s)', pid)
@@ -32,25 +32,26 @@ UNION ALL SELECT GREATEST(age(xmin), age(catalog_xmin)), format('the slot %s', s
     format('SELECT pg_drop_replication_slot(%L)', slot_name) FROM pg_get_replication_slots()
 ORDER BY 1 DESC NULLS LAST LIMIT 1)";
 
-// No function tells how many members of multixacts there are. All 2^32 of them fill this many files (multixact.c).
+// No function reports how many multixact members there are. All 2^32 of them fill this many files (multixact.c).
 constexpr const char* kFilesOfMembers = "SELECT count(*) FROM pg_ls_dir('pg_multixact/members')";
 constexpr std::int64_t kMostFilesOfMembers = 82'040;
 
-// From half of them on autovacuum freezes more and more. PostgreSQL 19 has no such limit.
+// Beyond half of the member space, autovacuum freezes more and more aggressively. PostgreSQL 19 has no such limit.
 void judge_members(std::int64_t files, Probed& probed) {
   const std::int64_t percent = 100 * files / kMostFilesOfMembers;
   if (percent < 70) return;
   const bool are_used_up = files >= kMostFilesOfMembers - 2;
   probed.fail(are_used_up ? "transaction_ids_used_up" : "transaction_ids_old",
-              are_used_up ? "has used up the members of its multixacts, and refuses to lock a row for two sessions"
-                          : fmt::format("has used {} % of the members that its multixacts can have", percent),
+              are_used_up
+                  ? "has exhausted its multixact member space, and refuses to let two sessions lock the same row"
+                  : fmt::format("has used {} % of its multixact member space", percent),
               model::NextStep{"vacuumdb --all --freeze", "as postgres; first end the oldest transactions"}.on_member());
 }
 
 struct IdAge {
   std::string database;
   std::int64_t age = 0, vacuumed_from = 0;
-  // Autovacuum has had time for it. From 1.6 billion on PostgreSQL itself counts it as an emergency.
+  // Autovacuum has had time to lower the age. From 1.6 billion on, PostgreSQL itself treats it as an emergency.
   bool is_old() const { return age >= std::clamp<std::int64_t>(2 * vacuumed_from, 500'000'000, 1'600'000'000); }
 };
 
@@ -71,20 +72,21 @@ std::int64_t greatest_age(int version, bool of_multixacts) {
 void judge_age(const IdAge& ids, bool of_multixacts, const Row& holder, int version, Probed& probed) {
   if (!ids.is_old()) return;
   const std::int64_t left = greatest_age(version, of_multixacts) - ids.age;
-  const char* what = of_multixacts ? "multixact ids" : "transaction ids";
-  const std::string says = left <= 0 ? fmt::format("has used up its {}, and refuses writes against wraparound", what)
-                                     : fmt::format("has {} million {} left before it refuses writes against wraparound",
-                                                   left / 1'000'000, what);
+  const char* what = of_multixacts ? "multixact IDs" : "transaction IDs";
+  const std::string says = left <= 0
+                               ? fmt::format("has exhausted its {}, and refuses writes to prevent wraparound", what)
+                               : fmt::format("has {} million {} left before it refuses writes to prevent wraparound",
+                                             left / 1'000'000, what);
   const std::int64_t held_for = holder.empty() ? 0 : to_number<std::int64_t>(holder.at(0).value_or("")).value_or(0);
   const bool is_held = held_for > ids.age / 2;
-  const std::string vacuum = fmt::format("run VACUUM in the database {}", ids.database);
-  const std::string cause = is_held
-                                ? holder.at(1).value_or("") + " holds vacuum back"
-                                : fmt::format("the database {} has a table that vacuum has not frozen", ids.database);
-  // Which work may be given up is for a person to decide.
+  const std::string vacuum = fmt::format("run VACUUM in database {}", ids.database);
+  const std::string cause = is_held ? holder.at(1).value_or("") + " holds back vacuum"
+                                    : fmt::format("database {} has a table that vacuum has not frozen", ids.database);
+  // Which work may be abandoned is for a person to decide.
   const model::NextStep step =
-      is_held ? model::NextStep{holder.at(2).value_or(""), "if it is not needed any more; then " + vacuum}
-              : model::NextStep{vacuum, "its errors name the table; a temporary table needs the end of its session"};
+      is_held
+          ? model::NextStep{holder.at(2).value_or(""), "if it is no longer needed; then " + vacuum}
+          : model::NextStep{vacuum, "its errors name the table; for a temporary table, end the session that owns it"};
   probed.fail(left <= 0 ? "transaction_ids_used_up" : "transaction_ids_old", fmt::format("{}: {}", says, cause),
               step.on_member());
 }

@@ -1,6 +1,6 @@
 // PostgreSQL refuses every write when its oldest transaction or multixact id is two billion behind ("Preventing
-// Transaction ID Wraparound Failures" in its manual). All members have the same ids, so no failover helps: the age is
-// named long before, with what keeps vacuum from lowering it.
+// Transaction ID Wraparound Failures" in its manual). All members have the same ids, so no failover helps. The age is
+// therefore reported long before, together with what keeps vacuum from lowering it.
 #pragma once
 
 #include <array>

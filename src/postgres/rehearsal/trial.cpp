@@ -47,8 +47,8 @@ void RehearsalReport::add(const Trial& trial, std::span<const char* const> check
     model::codec::Reader().read_members(model::encode(result->inventory), all_.inventory);  // the parts that it has
     return;
   }
-  std::string says = trial.has_ever_ended() ? "is overdue with its rehearsal" : "has not finished a rehearsal";
-  if (!member.empty()) says += " at " + member;
+  std::string says = trial.has_ever_ended() ? "has an overdue readiness check" : "has not finished a readiness check";
+  if (!member.empty()) says += " against " + member;
   for (const char* check : checks) all_.probes[check].push_back({.says = says, .unknown = true, .if_serving = member});
 }
 

@@ -33,15 +33,15 @@ constexpr model::Milliseconds kSourceAnswersWithin(30'000);
 asio::awaitable<Outcome> may_replace_data(Site& site, const ports::Source& source) {
   if (site.directory.state != model::DataDirectory::kPresent || source.conn_url.empty()) co_return Outcome();
   const auto recovers = co_await is_in_recovery(site, source, deadline_in(kSourceAnswersWithin));
-  if (!recovers) co_return failure(fmt::format("the data here stays, because {} does not answer: {}", source.name, recovers.error()));
+  if (!recovers) co_return failure(fmt::format("keeping the existing data, because {} does not respond: {}", source.name, recovers.error()));
   if (*recovers && source.is_leader && !source.remote && !site.settings->dynamic.standby_cluster) {
-    co_return impossible(fmt::format("the data here stays until the leader {} is promoted", source.name));
+    co_return impossible(fmt::format("keeping the existing data until the leader {} has been promoted", source.name));
   }
   co_return Outcome();
 }
 
 std::string stays_for(const ports::Source& source, const std::string& why) {
-  return fmt::format("the data here stays, because of {}: {}", source.name, why);
+  return fmt::format("keeping the existing data, because of a problem with {}: {}", source.name, why);
 }
 
 // ---- pg_basebackup -------------------------------------------------------------------------------------------------
@@ -65,7 +65,7 @@ std::vector<std::string> user_options(Site& site) {
   std::vector<std::string> options = site.postgresql().basebackup;
   std::erase_if(options, [&](const std::string& option) {
     const bool is_bad = option.starts_with("--compress") && (site.version() < 150000 || !option.starts_with("--compress=server"));
-    if (is_bad) site.log(ports::Level::kError, fmt::format("{} for pg_basebackup is not allowed", option));
+    if (is_bad) site.log(ports::Level::kError, fmt::format("the option {} is not allowed for pg_basebackup", option));
     return is_bad || option.starts_with(kWalOption);
   });
   return options;
@@ -110,7 +110,7 @@ asio::awaitable<Outcome> make_room(Site& site, bool is_in_the_way) {
   auto look = [path = site.data_directory()] { return has_room_for_second_copy(path); };
   const bool has_room = co_await on_file_thread(site.files, std::move(look));
   if (has_room && !is_in_the_way) co_return Outcome();
-  site.warn("there is no room for the copy beside the old data: removing the old data first");
+  site.warn("there is not enough disk space for both the base backup and the old data: removing the old data first");
   auto remove = [path = site.data_directory()] { return remove_data(path); };
   co_return outcome_of(co_await on_file_thread(site.files, std::move(remove)));
 }
@@ -155,11 +155,11 @@ bool found_no_room_here(std::string_view error) {
 
 asio::awaitable<Outcome> clone_by_basebackup(Site& site, const ports::Source& source, Progress progress) {
   const auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
-  if (!conninfo) co_return failure(fmt::format("the connection URL of {} cannot be read: {}", source.name, source.conn_url));
+  if (!conninfo) co_return failure(fmt::format("could not parse the connection URL of {}: {}", source.name, source.conn_url));
   const auto outcome = co_await copy_once(site, source, *conninfo, progress, false);
   if (outcome || outcome.error().impossible) co_return outcome;
   if (outcome.error().what.ends_with(kStalled)) co_return outcome;  // the next method or source comes first
-  site.warn(fmt::format("copy from {} failed, trying once more: {}", source.name, outcome.error().what));
+  site.warn(fmt::format("the base backup from {} failed, trying once more: {}", source.name, outcome.error().what));
   co_await look_at_directory(site);
   const bool is_in_the_way = found_no_room_here(outcome.error().what) && site.directory.state == model::DataDirectory::kPresent;
   if (!is_in_the_way) co_await sleep_for(kBetweenAttempts);
@@ -198,7 +198,7 @@ asio::awaitable<Outcome> run_method(Site& site, const model::ReplicaMethod& meth
     source = std::move(*handed);
   }
   request.argv = method_arguments(site, method, source.text);
-  if (request.argv.empty()) co_return impossible(fmt::format("the command of replica method {} cannot be split into words", method.name));
+  if (request.argv.empty()) co_return impossible(fmt::format("could not parse the command line of replica method {}", method.name));
   request.environment = source.environment;
   const auto outcome = co_await run_on_data(site, std::move(request), nullptr);
   if (!outcome) co_return failure(fmt::format("replica method {} could not be started: {}", method.name, outcome.error()));
@@ -222,7 +222,7 @@ asio::awaitable<Outcome> clone_by_method(Site& site, const model::ReplicaMethod&
   if (!is_our_backup(method)) {
     auto shelter = [data, keeps] { return shelter_local_files(data, keeps); };
     const auto sheltered = co_await on_file_thread(site.files, std::move(shelter));
-    if (!sheltered && keeps) co_return impossible(sheltered.error() + ". It might delete them: move them out of the data directory");
+    if (!sheltered && keeps) co_return impossible(sheltered.error() + ". The method might delete them: move them out of the data directory");
     if (!sheltered) site.warn(sheltered.error());
   }
   auto make_way = [data, keeps]() -> model::Result<Vacated, std::string> { return keeps ? Vacated() : vacate(data); };
@@ -262,7 +262,7 @@ std::vector<model::ReplicaMethod> methods_for(const Site& site, const ports::Sou
 }
 
 asio::awaitable<Outcome> clone_from(std::shared_ptr<Site> site, const ports::Source& source, Progress progress) {
-  Outcome outcome = impossible("no replica method can work without a leader");
+  Outcome outcome = impossible("no replica method can run without a primary");
   for (const auto& method : methods_for(*site, source)) {
     co_await look_at_directory(*site);
     if (method.name == "basebackup") outcome = co_await clone_by_basebackup(*site, source, progress);
@@ -297,16 +297,16 @@ asio::awaitable<void> keep_wal_for_others(Site& site, const ports::Source& sourc
   constexpr std::uint64_t kMostWal = 1u << 30;  // more would keep this node from its own work for too long
   if (source.remote || source.conn_url.empty()) co_return;
   const auto copied = co_await copy_member_slots(site, source, kMostWal);
-  if (!copied) site.info(fmt::format("a member that is behind may find no WAL here later: {}", copied.error().what));
+  if (!copied) site.info(fmt::format("could not copy the members' replication slots, so a lagging member may later not find its WAL here: {}", copied.error().what));
 }
 
 }  // namespace
 
 asio::awaitable<Outcome> clone_data(std::shared_ptr<Site> site, std::vector<ports::Source> sources, Progress progress) {
-  if (site->is_running()) co_return failure("PostgreSQL is running: it has to be stopped before its data is replaced");
+  if (site->is_running()) co_return failure("cannot replace the data directory while PostgreSQL is running");
   co_await look_at_directory(*site);
   const Found found = co_await look_for_postmaster(*site);
-  if (found.postmaster) co_return failure("a server that was started by hand works on the data: stop it before the data is replaced");
+  if (found.postmaster) co_return failure("a manually started server is using the data directory: stop it so that the data can be replaced");
   const auto known = co_await learn_version_of_program(*site);
   if (!known) co_return impossible(known.error());
   begin_transfer(*site, model::PostgresState::kCreatingReplica);
@@ -315,7 +315,7 @@ asio::awaitable<Outcome> clone_data(std::shared_ptr<Site> site, std::vector<port
     node.system_id.reset();
     node.replica_timeline = {};
   });
-  Outcome outcome = impossible("there is nothing to clone from");
+  Outcome outcome = impossible("there is no server to take a base backup from");
   for (const auto& source : sources) {
     outcome = co_await clone_from(site, source, progress);
     if (outcome) outcome = co_await take_over_copy(*site);
@@ -323,7 +323,7 @@ asio::awaitable<Outcome> clone_data(std::shared_ptr<Site> site, std::vector<port
     if (outcome) break;
   }
   site->set_state(model::PostgresState::kStopped);
-  note_complaint(*site, {model::TroubleKind::kCopyFailed, outcome ? "" : "the copy failed: " + outcome.error().what});
+  note_complaint(*site, {model::TroubleKind::kCopyFailed, outcome ? "" : "the base backup failed: " + outcome.error().what});
   if (outcome) co_return outcome;
   co_await look_at_directory(*site);
   if (site->directory.state == model::DataDirectory::kPresent) (void)co_await read_control_data(*site);  // of the data that stayed

@@ -21,18 +21,17 @@ namespace {
 
 using Verdict = model::DivergenceReport::Verdict;
 
-// ---- two timelines with one number ----------------------------------------------------------------------------------
+// ---- two timelines with one number ---------------------------------------------------------------------------------
 //
-// Nodes that were promoted apart from each other may have given the same number to their timelines. Their history files
-// tell them apart, unless both left at the same point: then the WAL itself does, for its first record on a timeline
-// carries the time, and whatever comes later the check sums of what was written.
+// Nodes that were promoted independently may have given the same number to their timelines. Their history files tell
+// them apart, unless both branched off at the same point. Then the WAL itself does: the first record on a timeline
+// carries the time, and later records carry the checksums of what was written.
 
 enum class Namesake {
-  kNone,       // the timeline is the same one; also where the leader will not show its WAL
-  kUnknown,    // the leader did not answer
-  kCanRewind,  // they began at different positions, and the leader is on a later one by now: pg_rewind sees the
-               // difference
-  kNeedsCopy,  // pg_rewind would take the two for one
+  kNone,       // the same timeline; also if the primary refuses to show its WAL
+  kUnknown,    // the primary did not answer
+  kCanRewind,  // they began at different positions and the primary has moved to a later one, so pg_rewind notices
+  kNeedsCopy,  // pg_rewind would mistake the two for one
 };
 
 constexpr std::uint64_t kFirstRecords = 128;  // bytes; the end of recovery, or a checkpoint
@@ -51,11 +50,11 @@ struct Bytes {
   model::Lsn from;
 };
 
-// What the leader's history says of the timeline with this number; nothing: it does not know one.
+// What the primary's history says about the timeline with this number; nothing: it has no such timeline.
 struct Stretch {
   std::vector<model::HistoryLine> ancestors;
-  std::vector<model::Timeline> files;  // it, and those whose first file holds the end of the one before
-  std::optional<model::Lsn> left_at;   // where the leader's history went on to another one
+  std::vector<model::Timeline> files;  // this timeline, and those whose first file holds their parent's end
+  std::optional<model::Lsn> left_at;   // where the primary's history switched to another timeline
   model::Lsn begin() const { return ancestors.empty() ? model::Lsn{} : ancestors.back().lsn; }
 };
 std::optional<Stretch> stretch_of(model::Timeline timeline, const Remote& remote) {
@@ -74,7 +73,7 @@ std::string prefix_of(model::Timeline timeline) {
   return fmt::format("{:08X}", timeline.value);
 }
 
-// A file that is used again keeps the pages of its earlier life, which tell another address.
+// A recycled file keeps its earlier pages, which carry another address.
 bool has_page_of(std::ifstream& wal, std::uint64_t offset, std::uint64_t lsn) {
   constexpr std::uint64_t kPlaceOfAddress = 8;  // XLogPageHeaderData.xlp_pageaddr
   std::uint64_t address = 0;
@@ -121,12 +120,12 @@ std::string question(const std::vector<Range>& ranges, const std::vector<model::
 
 using Shown = std::optional<std::vector<Bytes>>;
 
-// Nothing: the leader did not answer, so ask again. A refusal gives an empty list instead. It would last, and must not
-// keep the standbys of a site without a rewind user from following.
+// Nothing: the primary did not answer, so ask again. A refusal gives an empty list instead: it would persist, and must
+// not keep standbys from following in an installation without a rewind user.
 asio::awaitable<Shown> leaders_bytes(LocalServer& local, const ports::Source& leader, std::string sql,
                                      Deadline deadline) {
   constexpr std::string_view kQueryCanceled = "57014";
-  const std::string cannot_be_told = "whether this node is on the leader's own timeline cannot be told: ";
+  const std::string cannot_be_told = "could not determine whether this node is on the same timeline as the primary: ";
   const auto connection = co_await connect_to_source(local, leader, kRewindUserAtPrimary, deadline);
   if (!connection && connection.error().timed_out) co_return std::nullopt;
   if (!connection) {
@@ -147,7 +146,7 @@ asio::awaitable<Shown> leaders_bytes(LocalServer& local, const ports::Source& le
   co_return found;
 }
 
-// Whether the leader's timeline with the number of ours, its own or one that it came from, is another one.
+// Whether the primary's timeline with our number, which is its current one or an ancestor, is a different timeline.
 asio::awaitable<Namesake> find_namesake(LocalServer& local, const ports::Source& leader, const LocalPosition& position,
                                         const Remote& remote, Deadline deadline) {
   if (!remote.has_history || position.timeline.value < 2) co_return Namesake::kNone;
@@ -164,7 +163,7 @@ asio::awaitable<Namesake> find_namesake(LocalServer& local, const ports::Source&
   if (!own.lines.empty() && !std::equal(own.lines.begin(), own.lines.end(), ancestors.begin(), ancestors.end(), same))
     co_return position.timeline == remote.timeline ? Namesake::kNeedsCopy : Namesake::kCanRewind;
   const model::Lsn common_end = std::min(position.lsn, theirs->left_at.value_or(position.lsn));
-  if (common_end <= theirs->begin()) co_return Namesake::kNone;  // nothing of this timeline is both here and there
+  if (common_end <= theirs->begin()) co_return Namesake::kNone;  // the two share no WAL of this timeline
 
   const std::uint64_t length = common_end.value - theirs->begin().value, last = std::min(kLastRecords, length);
   std::vector<Range> ranges{{theirs->begin(), std::min(kFirstRecords, length)}, {{common_end.value - last}, last}};
@@ -188,12 +187,12 @@ asio::awaitable<std::optional<model::Lsn>> end_of_checkpoint(LocalServer& local,
   if (!outcome) co_return std::nullopt;
   const auto end = parse_end_of_record(outcome->output, outcome->errors, checkpoint);
   if (!end)
-    local.warn(fmt::format("the end of the shutdown checkpoint is not known; pg_waldump said: {} / {}",
+    local.warn(fmt::format("could not determine the end of the shutdown checkpoint; pg_waldump printed: {} / {}",
                            trim(outcome->output), trim(outcome->errors)));
   co_return end;
 }
 
-// pg_waldump looks for a file that is not there for 5 s.
+// pg_waldump waits 5 s for a file that does not exist.
 constexpr model::Milliseconds kWaldumpPatience(15'000);
 
 asio::awaitable<std::optional<bool>> has_record_from(LocalServer& local, model::Timeline timeline, model::Lsn from) {
@@ -202,9 +201,10 @@ asio::awaitable<std::optional<bool>> has_record_from(LocalServer& local, model::
   co_return parse_has_record_from(outcome->output, outcome->errors, from);
 }
 
-// The position of a running standby. IDENTIFY_SYSTEM tells the timeline of replay (walsender.c, GetStandbyFlushRecPtr).
-// Asked after the position, it is that position's timeline or a descendant of it, so that nothing looks diverged that
-// is not. The WAL receiver's timeline is no help: what comes from the archive passes it by.
+// The position of a running standby. IDENTIFY_SYSTEM reports the timeline of replay (walsender.c,
+// GetStandbyFlushRecPtr). Queried after the position, it is that position's timeline or a descendant of it, so nothing
+// appears diverged that is not. The WAL receiver's timeline is no help, because WAL from the archive bypasses the
+// receiver.
 asio::awaitable<std::optional<LocalPosition>> replayed_position(LocalServer& local, Deadline deadline) {
   std::string ask = "SELECT pg_catalog.pg_is_in_recovery(), pg_catalog.pg_last_wal_replay_lsn()";
   const auto rows = co_await local.session.query(std::move(ask), deadline);
@@ -217,7 +217,7 @@ asio::awaitable<std::optional<LocalPosition>> replayed_position(LocalServer& loc
   if (!identity || identity->empty() || identity->front().size() < 2) co_return std::nullopt;
   const auto timeline = to_number<std::uint32_t>(identity->front()[1].value_or(""));
   if (!timeline || *timeline == 0) co_return std::nullopt;
-  // If it was promoted by hand meanwhile, the answer was a timeline of its own.
+  // If the server was promoted manually meanwhile, the answer was a timeline of its own.
   const auto after = co_await local.session.query("SELECT pg_catalog.pg_is_in_recovery()", deadline);
   if (!after || after->size() != 1 || after->front()[0] != "t") co_return std::nullopt;
   co_return LocalPosition{.in_recovery = true, .timeline = {*timeline}, .lsn = *replayed};
@@ -239,7 +239,7 @@ asio::awaitable<Divergence> compare(LocalServer& local, LocalPosition& position,
   const auto* history = remote.has_history ? &remote.history : nullptr;
   Divergence divergence = compare_with_leader(position, remote.timeline, history);
   if (divergence == Divergence::kNeedsEndOfRecord) {
-    // Unknown counts as zero, which is no switch point: rather a rewind too many than one too few.
+    // Unknown counts as zero, which is no switch point: an unnecessary rewind is better than a missed one.
     position.end_of_checkpoint =
         (co_await end_of_checkpoint(local, position.timeline, position.lsn)).value_or(model::Lsn{});
     divergence = compare_with_leader(position, remote.timeline, history);
@@ -267,10 +267,10 @@ Verdict verdict_of(Divergence divergence) {
 }
 
 std::string describe(const LocalPosition& position, const Remote& remote, Divergence divergence) {
-  const char* outcome = divergence == Divergence::kNone       ? "the leader has everything"
-                        : divergence == Divergence::kDiverged ? "the local data went another way"
-                                                              : "the local WAL does not tell how far it goes";
-  return fmt::format("local timeline {} at {}{}, leader's timeline {}: {}", position.timeline, position.lsn,
+  const char* outcome = divergence == Divergence::kNone       ? "the primary has all of the local WAL"
+                        : divergence == Divergence::kDiverged ? "the local timeline has diverged"
+                                                              : "the end of the local WAL is not known";
+  return fmt::format("local timeline {} at {}{}, primary's timeline {}: {}", position.timeline, position.lsn,
                      position.in_recovery ? " (in recovery)"
                      : position.died      ? " and beyond"
                                           : "",
@@ -283,7 +283,7 @@ asio::awaitable<model::DivergenceReport> check_divergence(std::shared_ptr<LocalS
                                                           Deadline deadline) {
   model::DivergenceReport report{.leader = leader.name};
   if (!local->is_running()) {
-    // A restore may have come since the last look, and a verdict would have it rewound.
+    // A manual restore may have begun since the last check, and a verdict would cause it to be rewound.
     const Found found = co_await look_for_postmaster(*local);
     co_await look_for_manual_work(*local, found);
     if (const auto& work = local->board.now().manual_work; work && !work->may_follow) {
@@ -294,12 +294,12 @@ asio::awaitable<model::DivergenceReport> check_divergence(std::shared_ptr<LocalS
   const bool half_rewound = co_await an_earlier_rewind_did_not_end(*local);
   if (half_rewound) {
     report.verdict = Verdict::kNeedsRewind;
-    report.says = "an earlier rewind did not end";
+    report.says = "an earlier rewind did not finish";
     co_return report;
   }
   auto position = co_await local_position(*local, deadline);
   if (!position) {
-    report.says = "the local position is not known";
+    report.says = "the local WAL position is not known";
     co_return report;
   }
   const auto remote = co_await ask_leader(*local, leader, position->timeline, deadline);
@@ -313,20 +313,21 @@ asio::awaitable<model::DivergenceReport> check_divergence(std::shared_ptr<LocalS
   report.says = describe(*position, *remote, divergence);
   const Namesake namesake = co_await find_namesake(*local, leader, *position, *remote, deadline);
   if (namesake == Namesake::kUnknown)
-    co_return model::DivergenceReport{.leader = leader.name, .says = "the leader did not show its WAL in time"};
+    co_return model::DivergenceReport{.leader = leader.name,
+                                      .says = "the primary did not return its WAL for comparison in time"};
   if (namesake != Namesake::kNone) {
     report.verdict = namesake == Namesake::kNeedsCopy ? Verdict::kNeedsCopy : Verdict::kNeedsRewind;
-    report.says = fmt::format("the leader has a timeline {} too, but it is another one", position->timeline);
+    report.says = fmt::format("the primary also has a timeline {}, but with a different history", position->timeline);
   }
   const bool can_follow = report.verdict == Verdict::kCompatible;
-  // The leader's history files are fetched only where it matters: a server that knows of no other timeline finds the
-  // leader's by itself.
+  // The primary's history files are fetched only where it matters: a server that knows of no other timeline finds the
+  // primary's without help.
   auto newest = [path = local->data_directory()] { return newest_history_file(path); };
   const model::Timeline known = co_await on_file_thread(local->files, std::move(newest));
   const bool may_mistake = position->in_recovery && known > position->timeline && known != remote->timeline;
   if (can_follow && may_mistake && !local->is_running() && position->timeline < remote->timeline) {
     const auto taken = co_await take_over_history(*local, leader, position->timeline, remote->timeline, deadline);
-    if (!taken) local->warn("the leader's timeline history could not be taken over: " + taken.error().what);
+    if (!taken) local->warn("could not copy the primary's timeline history: " + taken.error().what);
   }
   if (report.verdict == Verdict::kNeedsRewind || report.verdict == Verdict::kNeedsCopy) {
     const auto noted = co_await note_own_wal(*local);

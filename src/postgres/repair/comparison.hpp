@@ -1,4 +1,4 @@
-// Whether the local data went another way than the leader's: both sides are asked, `divergence.hpp` judges.
+// Whether the local data has diverged from the primary's. Both sides are queried, and `divergence.hpp` decides.
 #pragma once
 
 #include "postgres/local_server.hpp"

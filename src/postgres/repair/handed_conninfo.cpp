@@ -15,7 +15,7 @@ namespace {
 
 constexpr const char* kService = "matriarch";
 
-// libpq has no password file for the key of a certificate, but takes any keyword from the file of its services.
+// libpq has no password file for the key of a certificate, but accepts any keyword from its service file.
 std::optional<std::string> take_service(Conninfo& conninfo) {
   const auto secret = conninfo.extract("sslpassword");
   if (!secret || secret.mapped().empty()) return std::nullopt;

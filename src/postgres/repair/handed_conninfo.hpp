@@ -1,5 +1,5 @@
-// How a program that we run gets to a server: every user of the machine can read its arguments, so that the secrets
-// travel in files.
+// How a program that we run connects to a server. Every user of the machine can read its arguments, so the secrets are
+// passed in files.
 #pragma once
 
 #include <memory>
@@ -20,7 +20,7 @@ struct HandedConninfo {
 };
 
 asio::awaitable<model::Result<HandedConninfo>> hand_over(LocalServer& local, Conninfo conninfo);
-// For pg_rewind and pg_basebackup, whose sessions are ours: with our options, and without the site's variables.
+// For pg_rewind and pg_basebackup, whose sessions are ours: with our options, and without the user's variables.
 asio::awaitable<model::Result<HandedConninfo>> hand_to_tool(LocalServer& local, Conninfo conninfo);
 
 }  // namespace matriarch::postgres

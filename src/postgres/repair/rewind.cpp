@@ -85,7 +85,7 @@ asio::awaitable<model::Result<CommandResult, std::string>> rewind_in_workplace(S
   try {
     auto prepare = [paths = site.paths(), of_source = *tablespaces] { return prepare_rewind(paths.data_directory, of_source, paths.conf()); };
     const auto target = co_await on_file_thread(site.files, std::move(prepare));
-    if (!target) co_return std::unexpected("the files of the site cannot be kept from pg_rewind: " + target.error());
+    if (!target) co_return std::unexpected("could not protect your own files in the data directory from pg_rewind: " + target.error());
     outcome = co_await run_rewind(site, source, std::move(conninfo), *target, restore, has_begun);
   } catch (const boost::system::system_error&) {
     cancelled = std::current_exception();
@@ -95,7 +95,7 @@ asio::awaitable<model::Result<CommandResult, std::string>> rewind_in_workplace(S
   const auto left = co_await on_file_thread(site.files, std::move(leave));
   co_await asio::this_coro::throw_if_cancelled(true);
   if (cancelled) std::rethrow_exception(cancelled);
-  if (!left) co_return std::unexpected("the files cannot be moved back from pg_rewind's directory: " + left.error());
+  if (!left) co_return std::unexpected("could not move the files back from pg_rewind's working directory: " + left.error());
   co_return outcome;
 }
 
@@ -120,7 +120,7 @@ asio::awaitable<model::Result<CommandResult, std::string>> rewind_with_archive(S
 asio::awaitable<model::Result<CommandResult, std::string>> rewind_under_mark(Site& site, const ports::Source& source, Conninfo conninfo, HasBegun has_begun) {
   auto mark = [path = site.data_directory()] { return mark_rewinding(path); };
   const auto marked = co_await on_file_thread(site.files, std::move(mark));
-  if (!marked) co_return std::unexpected("a rewind that is interrupted could not be known: " + marked.error());
+  if (!marked) co_return std::unexpected("could not mark the data directory as being rewound: " + marked.error());
   model::Result<CommandResult, std::string> outcome;
   std::exception_ptr cancelled;
   try {
@@ -155,30 +155,30 @@ asio::awaitable<boost::json::object> keep_own_wal(Site& site, const Remote& lead
                                {"files", fmt::format("{} of {}", kept.files, kept.files + kept.left_out)}};
   };
   const auto kept = co_await on_file_thread(site.files, std::move(keep));
-  if (!kept) site.warn("the WAL that the rewind discards cannot be kept: " + kept.error());
+  if (!kept) site.warn("could not save the WAL that the rewind will discard: " + kept.error());
   co_return kept.value_or(boost::json::object());
 }
 
 // Nobody knows how far that rewind came. The data may be untouched, so it stays until the copy is complete.
 asio::awaitable<Outcome> replace_by_a_copy(std::shared_ptr<Site> site, ports::Source source) {
-  site->warn("an earlier rewind did not end: the data directory may be between two histories, and is copied anew");
+  site->warn("an earlier rewind did not finish, so the data directory may be inconsistent: reinitializing it");
   std::vector<ports::Source> sources{std::move(source)};
   const auto copied = co_await clone_data(site, std::move(sources), nullptr);
-  if (!copied) co_return failure("an earlier rewind did not end, and the new copy failed: " + copied.error().what);
+  if (!copied) co_return failure("an earlier rewind did not finish, and the new base backup failed: " + copied.error().what);
   co_return Outcome();
 }
 
 // Data between two histories must never serve, and another pg_rewind cannot know what the first one changed: it is removed, a copy replaces
 // it. Always an error, `impossible`.
 asio::awaitable<Outcome> give_up_half_rewound(Site& site, std::string what) {
-  site.log(ports::Level::kError, what + ": the data directory is between two histories and is removed, to be copied anew");
+  site.log(ports::Level::kError, what + ": the partly rewound data directory is inconsistent, and is being removed so that it can be reinitialized");
   auto remove = [path = site.data_directory()]() -> FileResult {
     if (auto removed = remove_data(path); !removed) return removed;
     return unmark_rewinding(path);
   };
   const auto removed = co_await on_file_thread(site.files, std::move(remove));
   co_await look_at_directory(site);
-  if (!removed) co_return failure(what + "; its data cannot be removed: " + removed.error());
+  if (!removed) co_return failure(what + "; could not remove the data directory: " + removed.error());
   site.board.set_role(model::PostgresRole::kUninitialized);
   site.board.change([](model::PostgresNode& node) {
     node.control.reset();
@@ -211,7 +211,7 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   const bool half_rewound = co_await an_earlier_rewind_did_not_end(*site);
   if (half_rewound) co_return co_await replace_by_a_copy(site, std::move(source));
   const bool possible = co_await can_rewind(*site);
-  if (!possible) co_return impossible("pg_rewind cannot work here: the program is missing, or neither wal_log_hints nor data checksums were on");
+  if (!possible) co_return impossible("cannot use pg_rewind: the program is missing, or neither wal_log_hints nor data checksums were enabled");
   const bool had_checksums = site->board.now().control->data_checksums;
   auto healthy = co_await check_not_in_recovery(*site, source, site->tool_deadline());
   if (!healthy) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, healthy.error()));
@@ -222,7 +222,7 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   const auto has_checksums = co_await has_data_checksums(*site, source, site->tool_deadline());
   if (!has_checksums) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, has_checksums.error()));
   // pg_rewind brings the source's control file, by which every page that it does not copy would count as damaged.
-  if (*has_checksums && !had_checksums) co_return impossible(fmt::format("pg_rewind cannot work here: {} has data checksums, and this member has none", source.name));
+  if (*has_checksums && !had_checksums) co_return impossible(fmt::format("cannot use pg_rewind: {} has data checksums enabled, but this member does not", source.name));
   const auto unlocked = co_await clear_lock_files(*site);
   if (!unlocked) co_return unlocked;
   const auto has_disks = co_await prepare_disks(*site);
@@ -233,7 +233,7 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   // pg_rewind would recover a server that died by itself, but its workplace is no place to replay CREATE TABLESPACE in.
   if (hides_its_timeline(*site) || !site->board.now().control->was_cleanly_shut_down()) {
     const auto recovered = co_await recover_single_user(site);
-    if (!recovered) co_return failure("before the rewind: " + recovered.error().what);
+    if (!recovered) co_return failure("crash recovery before the rewind failed: " + recovered.error().what);
   }
   auto conninfo = source_conninfo(*site->settings, source, rewind_user(*site));
   (*conninfo)["target_session_attrs"] = "read-write";
@@ -247,14 +247,14 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
     if (*has_begun && !kept_wal.empty()) site->journal.event("wal_kept", std::move(kept_wal));
     if (!slots) slots = co_await read_member_slots(*site, source);
     const auto copied = co_await place_member_slots(*site, std::move(slots));
-    if (!copied) site->warn(fmt::format("the replication slots of {} could not be copied, a member that is away may find no WAL here later: {}", source.name, copied.error().what));
+    if (!copied) site->warn(fmt::format("could not copy the replication slots of {}, so a member that is down may later not find its WAL here: {}", source.name, copied.error().what));
     co_return Outcome();
   }
   const bool stalled = outcome && outcome->timed_out;
   const std::string what = outcome ? "pg_rewind " + (stalled ? kStalled : outcome->describe()) : outcome.error();
   if (*has_begun) co_return co_await give_up_half_rewound(*site, what);
   site->log(ports::Level::kError, what);
-  if (!control) co_return impossible(what + " (the control file cannot be read any more)");
+  if (!control) co_return impossible(what + " (the control file can no longer be read)");
   const bool may_copy = site->postgresql().remove_data_directory_on_rewind_failure || site->postgresql().remove_data_directory_on_diverged_timelines;
   if (!outcome) co_return failure(what);  // it has not run
   if (stalled && !may_copy) co_return failure(what);  // a new connection may do: no need for the long pause

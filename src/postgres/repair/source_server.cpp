@@ -24,7 +24,8 @@ asio::awaitable<model::Result<std::string>> ask_for_value(LocalServer& local, co
   const auto connection = co_await connect_to_source(local, source, login, deadline);
   if (!connection) co_return std::unexpected(connection.error().what);
   const auto rows = co_await (*connection)->query(std::move(sql), deadline);
-  if (!rows || rows->size() != 1) co_return std::unexpected(rows ? std::string("no answer") : rows.error().what);
+  if (!rows || rows->size() != 1)
+    co_return std::unexpected(rows ? std::string("IDENTIFY_SYSTEM returned no result") : rows.error().what);
   co_return rows->front().front().value_or("");
 }
 
@@ -74,7 +75,7 @@ asio::awaitable<QueryResult<std::unique_ptr<Connection>>> connect_to_source(Loca
   auto conninfo = source_conninfo(*local.settings, source, user);
   if (!conninfo) {
     const std::string url = replicates ? "its connection URL" : fmt::format("the connection URL of {}", source.name);
-    co_return std::unexpected(QueryError{.what = fmt::format("{} cannot be read: {}", url, source.conn_url)});
+    co_return std::unexpected(QueryError{.what = fmt::format("could not parse {}: {}", url, source.conn_url)});
   }
   if (replicates) {
     (*conninfo)["replication"] = "1";
@@ -110,8 +111,8 @@ asio::awaitable<model::Result<Tablespaces>> compare_tablespaces(LocalServer& loc
   };
   auto here = co_await on_file_thread(local.files, std::move(look));
   if (!rows && std::ranges::any_of(here, [](const auto& one) { return one.second.has_tables; })) {
-    co_return std::unexpected(fmt::format(
-        "it does not tell whether it has the tablespaces that would be deleted here: {}", rows.error().what));
+    co_return std::unexpected(
+        fmt::format("could not check that it has the tablespaces that would be deleted here: {}", rows.error().what));
   }
   Tablespaces tablespaces;
   for (const Row& row : rows.value_or(Rows())) {
@@ -152,16 +153,17 @@ asio::awaitable<model::Result<Remote>> ask_leader(LocalServer& local, const port
   if (!connection) co_return std::unexpected(connection.error().what);
   const auto identity = co_await (*connection)->query("IDENTIFY_SYSTEM", deadline);
   if (!identity || identity->empty() || identity->front().size() < 2)
-    co_return std::unexpected(identity ? std::string("no answer") : identity.error().what);
-  // Its timelines would look diverged, and the data here would be given up for one that it cannot follow.
+    co_return std::unexpected(identity ? std::string("IDENTIFY_SYSTEM returned no result") : identity.error().what);
+  // Its timelines would appear diverged, and the local data would be discarded for a server that it cannot follow.
   const auto& own = local.board.now().system_id;
   if (own && identity->front()[0] != own->text)
-    co_return std::unexpected(std::string("it is another database system, as after a major upgrade"));
+    co_return std::unexpected(
+        std::string("the server has a different database system identifier, as after a major upgrade"));
   Remote remote{.timeline = {to_number<std::uint32_t>(identity->front()[1].value_or("")).value_or(0)}};
-  if (!remote.timeline.known()) co_return std::unexpected(std::string("the leader does not tell its timeline"));
+  if (!remote.timeline.known()) co_return std::unexpected(std::string("the primary did not report its timeline"));
   if (remote.timeline < own_timeline || remote.timeline.value < 2) co_return remote;
   const auto history = co_await history_file_at(**connection, remote.timeline, deadline);
-  if (!history) co_return std::unexpected(std::string("the leader does not tell the history of its timeline"));
+  if (!history) co_return std::unexpected(std::string("the primary did not return the history of its timeline"));
   remote.history = parse_history_file(*history);
   remote.has_history = true;
   co_return remote;
@@ -177,7 +179,7 @@ asio::awaitable<Outcome> take_over_history(LocalServer& local, const ports::Sour
     if (content) files.emplace_back(timeline, std::move(*content));
   }
   if (files.empty() || files.back().first != theirs)
-    co_return failure(fmt::format("the leader does not tell the history of timeline {}", theirs));
+    co_return failure(fmt::format("the primary did not return the history of timeline {}", theirs));
   auto keep = [path = local.data_directory(), files = std::move(files), ours, theirs]() -> FileResult {
     for (const auto& [timeline, content] : files) {
       if (auto kept = keep_history_file(path, timeline, content); !kept) return kept;

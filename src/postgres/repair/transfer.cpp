@@ -11,12 +11,12 @@
 namespace matriarch::postgres {
 namespace {
 
-// ---- activity -------------------------------------------------------------------------------------------------------
+// ---- activity ------------------------------------------------------------------------------------------------------
 //
-// Whether a tool works, as the kernel sees it. Its output does not tell: pg_rewind and pg_basebackup print nothing
-// while they read WAL or sync files.
+// Whether a tool is working, as the kernel sees it. Its output does not show that: pg_rewind and pg_basebackup print
+// nothing while they read WAL or sync files.
 
-// Of a process and all below it. Only whether a count has changed means something.
+// For a process and all its descendants. Only whether a count has changed is meaningful.
 struct Activity {
   bool is_busy = false;                // computes, or waits for a disk
   std::uint64_t wakeups = 0;           // a process that waits for a silent socket has none
@@ -55,8 +55,8 @@ constexpr std::chrono::seconds kQuietCommandLimit = std::chrono::minutes(10);
 // Two spread checkpoints, with a checkpoint_timeout of an hour, fit into it.
 constexpr std::chrono::hours kPreparationLimit{3};
 
-// A source sends nothing before it has made a checkpoint and measured its files. True while it is at that. A source
-// that lets only the replication user in cannot be asked, and is believed as long as it answers.
+// A source sends nothing before it has made a checkpoint and measured its files. True while it is doing that. A source
+// that admits only the replication role cannot be asked, and is assumed to be preparing as long as it responds.
 asio::awaitable<bool> prepares_backup(LocalServer& local, const ports::Source& source) {
   constexpr model::Milliseconds kAnswersWithin{5000};
   const SourceLogin login{.user = SourceLogin::User::kSuperuser, .statement_timeout = std::chrono::seconds(0)};
@@ -106,8 +106,8 @@ class StallWatch {
     } else {
       const bool rewinds = what_ == Transfer::kRewind;
       note_complaint(local_, {rewinds ? model::TroubleKind::kRewindStalls : model::TroubleKind::kCopyStalls,
-                              fmt::format("the {} from {} has made no progress for {} s{}, and is given up at {} s",
-                                          rewinds ? "rewind" : "copy", source_.name, quiet.count(),
+                              fmt::format("the {} from {} has made no progress for {} s{}, and will be aborted at {} s",
+                                          rewinds ? "rewind" : "base backup", source_.name, quiet.count(),
                                           activity.runs_command ? " in restore_command" : "", limit.count())});
     }
     co_return quiet < limit;
@@ -118,7 +118,7 @@ class StallWatch {
  private:
   enum class Phase { kPreparation, kFiles, kLastWal };
 
-  // WAL comes over a connection of its own, also while the files stand still.
+  // WAL arrives over its own connection, even while the transfer of files is stalled.
   bool has_moved(const Activity& activity) const {
     return activity.is_busy || activity.wakeups != last_.wakeups ||
            (phase_ == Phase::kLastWal && activity.written_by_forks != last_.written_by_forks);
@@ -137,7 +137,7 @@ class StallWatch {
 
 void begin_transfer(LocalServer& local, model::PostgresState state) {
   local.set_state(state);
-  // Why the attempt before this one failed stays in sight.
+  // The reason why the previous attempt failed stays visible.
   const model::Troubles& troubles = local.board.now().troubles;
   if (!has_trouble(troubles, model::TroubleKind::kRewindFailed) &&
       !has_trouble(troubles, model::TroubleKind::kCopyFailed))
@@ -148,8 +148,8 @@ asio::awaitable<model::Result<CommandResult>> run_on_data(LocalServer& local, Co
   request.kills_leftovers = true;
   request.on_survivors = [&local, program = request.argv.at(0)](const std::string& survivors) {
     const std::string says = fmt::format(
-        "waiting for processes of {} that could not be killed, because they may still write into {}: {}. If they "
-        "belong to another user, kill them as root",
+        "waiting for processes of {} that could not be killed and may still write to {}: {}. If they belong to another "
+        "user, kill them as root",
         program, local.data_directory(), survivors);
     local.warn(says);
     note_complaint(local, {model::TroubleKind::kCopyStalls, says});

@@ -1,5 +1,5 @@
-// Runs pg_rewind or pg_basebackup for as long as it makes progress. Neither has a timeout, and TCP notices only a host
-// that is gone, not a process or a proxy that has fallen silent.
+// Runs pg_rewind or pg_basebackup for as long as it makes progress. Neither has a timeout, and TCP detects only a host
+// that is gone, not a process or a proxy that has stopped responding.
 #pragma once
 
 #include "postgres/local_server.hpp"
@@ -7,8 +7,7 @@
 
 namespace matriarch::postgres {
 
-// Sets the state, and clears the complaint of a start that failed before: it is no longer what the operator has to
-// know.
+// Sets the state, and clears the error of an earlier failed start, which is no longer what the operator needs to know.
 void begin_transfer(LocalServer& local, model::PostgresState state);
 
 // As run_child(), for a program that writes into the data directory. Unless it has succeeded, none of its descendants
@@ -17,15 +16,16 @@ asio::awaitable<model::Result<CommandResult>> run_on_data(LocalServer& local, Co
 
 enum class Transfer { kRewind, kCopy };
 
-// As run_on_data(). node().troubles tells of it while it stands still.
-// pg_basebackup has to run with --verbose, which tells its phases.
+// As run_on_data(). node().troubles reports the transfer while it is stalled. pg_basebackup has to run with --verbose,
+// which prints its phases.
 asio::awaitable<model::Result<CommandResult>> run_transfer(LocalServer& local, Transfer what,
                                                            const ports::Source& source, Command request);
 
 // What to say of a tool whose outcome is `timed_out`.
-inline constexpr const char* kStalled = "made no progress and was ended: look at its source and at the network";
+inline constexpr const char* kStalled = "made no progress and was terminated: check the source server and the network";
 
-// After a replica method of the site (files/local_files.hpp). What fails is a warning: the member needs its data.
+// Called after a user's replica method (files/local_files.hpp). A failure is only a warning, because the member needs
+// its data.
 asio::awaitable<void> bring_own_files_back(LocalServer& local);
 
 }  // namespace matriarch::postgres

@@ -27,7 +27,7 @@ asio::awaitable<QueryResult<void>> clear_xmin(LocalServer& local, std::string sl
       fmt::format("START_REPLICATION SLOT {} PHYSICAL {}", sender.identifier(slot), end_of_wal), deadline);
   if (done) done = co_await sender.write_copy('h' + std::string(kTimeAndTwoIdsWithEpochs, '\0'), deadline);
   if (done) done = co_await sender.write_copy("", deadline);
-  // The end of its own stream tells that it has read ours.
+  // When the sender ends its own stream, it has read ours.
   while (done) {
     const auto more = co_await sender.read_copy(deadline);
     if (!more) co_return std::unexpected(more.error());
@@ -53,9 +53,10 @@ asio::awaitable<void> AbsentReaders::free_vacuum(LocalServer& local) {
     }
     const auto cleared = co_await clear_xmin(local, model::slot_name_of(name));
     if (cleared)
-      local.info(fmt::format("{} does not stream, so vacuum keeps no rows for its reports", name));
+      local.info(fmt::format("{} is not streaming, so vacuum no longer keeps rows for its reports", name));
     else
-      local.warn(fmt::format("the slot of {} goes on holding back vacuum: {}", name, cleared.error().what));
+      local.warn(fmt::format("could not clear the xmin of the slot of {}, which still holds back vacuum: {}", name,
+                             cleared.error().what));
   }
 }
 

@@ -1,5 +1,5 @@
-// A member for reading holds back vacuum by the xmin of its slot, and bounds that itself. While it does not stream,
-// nobody would.
+// A read-only member holds back vacuum through the xmin of its slot, and limits that itself. While it does not stream,
+// nothing else would limit it.
 #pragma once
 
 #include <map>
@@ -11,8 +11,8 @@ namespace matriarch::postgres {
 
 class AbsentReaders {
  public:
-  // Takes the xmin from a slot that has been idle for as long as a report may run; the slot keeps its WAL. Any sooner,
-  // a report might still need the rows, and replay would wait for it.
+  // Clears the xmin of a slot that has been idle for as long as a report may run; the slot keeps its WAL. Any sooner, a
+  // report might still need the rows, and replay would wait for it.
   asio::awaitable<void> free_vacuum(LocalServer& local);
 
  private:

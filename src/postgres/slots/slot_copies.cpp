@@ -29,10 +29,10 @@ namespace {
 namespace fs = std::filesystem;
 using SlotFiles = model::Result<std::vector<SlotFile>>;
 
-// ---- older WAL ------------------------------------------------------------------------------------------------------
+// ---- older WAL -----------------------------------------------------------------------------------------------------
 //
-// WAL that a copied replication slot needs: its consumer may be behind the moment from which this standby's data was
-// copied.
+// WAL that a copied replication slot needs: its consumer may be behind the point at which this standby's base backup
+// was taken.
 
 constexpr std::uint64_t kChunk = 4u << 20, kLargestSegment = 1u << 30;
 constexpr model::Milliseconds kChunkTakes{30'000};
@@ -45,7 +45,7 @@ std::string waiting_room(const std::string& data_directory) {
 // The name of the oldest WAL file here, without its timeline.
 std::string oldest_place(const std::string& data_directory) {
   std::string oldest(kNameLength - kTimelineDigits, 'F');
-  std::error_code ignored;  // nothing can be read: then everything is missing
+  std::error_code ignored;  // if nothing can be read, everything counts as missing
   for (const auto& entry : fs::directory_iterator(data_directory + "/pg_wal", ignored)) {
     const std::string name = entry.path().filename();
     if (is_wal_file(name)) oldest = std::min(oldest, name.substr(kTimelineDigits));
@@ -79,7 +79,8 @@ asio::awaitable<QueryResult<std::vector<WalFile>>> list_older(Connection& leader
 
 FileResult append_from_hex(const std::string& path, const std::string& hex) {
   std::string bytes;
-  bytes.reserve(hex.size() / 2);  // grown step by step, it would leave its smaller selves in this thread's locked heap
+  // growing it step by step would leave the smaller buffers in this thread's locked heap
+  bytes.reserve(hex.size() / 2);
   boost::algorithm::unhex(hex, std::back_inserter(bytes));
   std::ofstream file(path, std::ios::binary | std::ios::app);
   file.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
@@ -117,7 +118,8 @@ FileResult make_waiting_room(const std::string& data_directory, std::uint64_t si
   if (auto discarded = discard_older_wal(data_directory); !discarded) return discarded;
   const auto free = system::free_space(data_directory + "/pg_wal");
   if (free && *free / 2 < size) {
-    return std::unexpected(fmt::format("their WAL takes {} MB, more than half of what is free here", size >> 20));
+    return std::unexpected(
+        fmt::format("the WAL that the slots need takes {} MB, more than half of the free disk space here", size >> 20));
   }
   std::error_code failed;
   fs::create_directory(room, data_directory, failed);  // with the access rights of the data
@@ -129,7 +131,7 @@ asio::awaitable<Outcome> fetch_wal_files(LocalServer& local, Connection& leader,
   auto look = [path = local.data_directory()] { return oldest_place(path); };
   std::string before = co_await on_file_thread(local.files, std::move(look));
   const auto files = co_await list_older(leader, from, std::move(before));
-  if (!files) co_return failure("the leader's WAL files cannot be listed: " + files.error().what);
+  if (!files) co_return failure("could not list the primary's WAL files: " + files.error().what);
   std::uint64_t size = 0;
   for (const auto& file : *files) size += file.size;
   auto make_room = [path = local.data_directory(), size] { return make_waiting_room(path, size); };
@@ -143,8 +145,8 @@ asio::awaitable<Outcome> fetch_wal_files(LocalServer& local, Connection& leader,
   co_return Outcome();
 }
 
-// Fetches what the leader keeps from there on and this standby never had, beside pg_wal's own files. A failure leaves
-// nothing.
+// Fetches the WAL from `from` on that the primary has and this standby never had, into a subdirectory of pg_wal. A
+// failure leaves nothing behind.
 asio::awaitable<Outcome> fetch_older_wal(LocalServer& local, Connection& leader, model::Lsn from) {
   const auto fetched = co_await fetch_wal_files(local, leader, from);
   if (fetched) co_return fetched;
@@ -203,7 +205,7 @@ asio::awaitable<SlotFiles> fetch_slot_files(Connection& leader, std::string cond
   co_return files;
 }
 
-// Those of `names` that the leader has and does not synchronise by itself.
+// Those of `names` that the primary has, and that PostgreSQL does not synchronize itself.
 asio::awaitable<SlotFiles> fetch_logical(Connection& leader, const std::vector<std::string>& names, Deadline deadline) {
   // Names have no comma.
   std::string condition =
@@ -221,24 +223,26 @@ asio::awaitable<SlotFiles> fetch_physical(const LocalServer& local, Connection& 
   co_return co_await fetch_slot_files(source, std::move(condition), std::move(parameters), local.tool_deadline());
 }
 
-// The leader keeps a slot of another kind while that is in use, and what it has published may be older than the change.
+// The primary keeps a slot of another kind while that slot is in use, and what it has published may be older than the
+// change.
 asio::awaitable<Outcome> are_as_configured(const LocalServer& local, Connection& leader,
                                            const std::vector<SlotFile>& files) {
   const std::string query = "SELECT slot_name, database, plugin FROM pg_replication_slots WHERE slot_type = 'logical'";
   const auto rows = co_await leader.query(query, {}, local.tool_deadline());
-  if (!rows) co_return failure("could not read the leader's replication slots: " + rows.error().what);
+  if (!rows) co_return failure("could not read the primary's replication slots: " + rows.error().what);
   for (const auto& row : *rows) {
     const std::string name = row[0].value_or("");
     const auto* written = local.settings->dynamic.slots.if_contains(name);
     if (written == nullptr || std::ranges::count(files, name, &SlotFile::name) == 0) continue;
     const auto wanted = model::read_permanent_slot(*written);
     if (wanted && (wanted->database != row[1] || wanted->plugin != row[2]))
-      co_return failure(fmt::format("the leader's slot '{}' has another database or plugin than is configured", name));
+      co_return failure(
+          fmt::format("the primary's slot '{}' has a different database or plugin than is configured", name));
   }
   co_return Outcome();
 }
 
-// A slot ahead of this standby's WAL would skip what another primary writes in place of the WAL between.
+// A slot that is ahead of this standby's WAL would skip whatever a later primary writes in place of the missing WAL.
 asio::awaitable<bool> has_all_up_to(std::shared_ptr<LocalServer> local, model::Lsn position) {
   const Deadline deadline = local->tool_deadline();
   while (!has_passed(deadline)) {
@@ -290,16 +294,16 @@ FileResult put_in_place(const std::string& data_directory, const std::vector<Slo
 asio::awaitable<Outcome> fetch_and_restart(std::shared_ptr<LocalServer> local, ports::Source leader,
                                            std::vector<std::string> names) {
   const auto turn = co_await local->of_slots.turn.take(local->tool_deadline());
-  if (!turn) co_return failure("the replication slots are being advanced");
+  if (!turn) co_return failure("the replication slots are still being advanced");
   const auto connection = co_await connect_to_source(*local, leader, kToCopySlots, local->tool_deadline());
-  if (!connection) co_return failure("could not ask the leader for its replication slots: " + connection.error().what);
+  if (!connection)
+    co_return failure("could not connect to the primary to read its replication slots: " + connection.error().what);
   auto files = co_await fetch_logical(**connection, names, local->tool_deadline());
-  if (!files) co_return failure("could not read the leader's replication slots: " + files.error());
+  if (!files) co_return failure("could not read the primary's replication slots: " + files.error());
   if (files->empty()) {
     co_return failure(
-        fmt::format("{} has no replication slot to copy under the names {}: one with failover = true is synchronised "
-                    "by PostgreSQL itself, with "
-                    "sync_replication_slots on this standby",
+        fmt::format("{} has no replication slot to copy among {}: a slot with failover = true is synchronized by "
+                    "PostgreSQL itself, if sync_replication_slots is enabled on this standby",
                     leader.name, fmt::join(names, ", ")));
   }
   const auto are_of_use = co_await are_as_configured(*local, **connection, *files);
@@ -310,7 +314,8 @@ asio::awaitable<Outcome> fetch_and_restart(std::shared_ptr<LocalServer> local, p
   const bool is_complete = co_await has_all_up_to(local, furthest->confirmed);
   if (!is_complete)
     co_return failure(fmt::format(
-        "this standby does not have the WAL yet that the consumer of replication slot '{}' has", furthest->name));
+        "this standby has not yet received all WAL that the consumer of replication slot '{}' has confirmed",
+        furthest->name));
   const auto fetched = co_await fetch_older_wal(*local, **connection, first_needed(*files));
   if (!fetched) co_return fetched;
   const auto role = local->board.now().role;

@@ -73,7 +73,7 @@ asio::awaitable<void> drop(Site& site, const std::string& name) {
     site.log(ports::Level::kError, fmt::format("Failed to drop replication slot '{}': {}", name, rows.error().what));
   } else {
     site.info(fmt::format("Dropped replication slot '{}'", name));
-    if (is_missed && rows->front()[1] == "1") site.journal.event(model::kSlotDropped, {{"slot", name}, {"reason", "it was idle, and not permanent"}});
+    if (is_missed && rows->front()[1] == "1") site.journal.event(model::kSlotDropped, {{"slot", name}, {"reason", "the slot was inactive, and not permanent"}});
   }
 }
 
@@ -139,8 +139,7 @@ asio::awaitable<void> change_logical_in(std::shared_ptr<Site> site, const std::s
     site->journal.event("slot_made", {{"slot", name}, {"lsn", begins_at}});
     const model::Lsn before = wanted.at(name).lsn;
     if (!before.known()) continue;
-    site->warn(fmt::format("Replication slot '{}' stood at {} before, and this node had no copy of it: what was changed between then and now does not reach its "
-                           "consumer, which has to be synchronised anew", name, before));
+    site->warn(fmt::format("Replication slot '{}' was at {} before, and this node had no copy of it. Its consumer will miss the changes made since then, and must be resynchronized", name, before));
   }
   for (const auto& [name, lsn] : plan.advance_logical) {
     if (wanted.at(name).database != database) continue;
@@ -171,7 +170,7 @@ asio::awaitable<void> keep_from_expiring(Site& site, const Wanted& wanted, SlotP
       "AND NOT active AND NOT failover AND inactive_since + timeout / 2 < pg_catalog.now() + $1::interval";
   std::vector<std::string> parameters{fmt::format("{} ms", site.settings->dynamic.timing.loop_wait.count())};
   const auto rows = co_await site.session.query(std::move(sql), std::move(parameters), site.tool_deadline());
-  if (!rows) co_return site.warn("could not ask which replication slots are idle: " + rows.error().what);
+  if (!rows) co_return site.warn("could not determine which replication slots are idle: " + rows.error().what);
   for (const auto& row : *rows) {
     const auto slot = wanted.find(row[0].value_or(""));
     const auto lsn = model::parse_lsn(row[1].value_or(""));
