@@ -23,7 +23,7 @@ void print_rows(std::string& out, std::string_view heading, const std::vector<Ru
 
 void print_markdown(std::string& out, std::string_view heading, const std::vector<Rule>& rules) {
   if (rules.empty()) return;
-  out += fmt::format("\n{}\n\n| rule | when it holds, and what it does |\n| --- | --- |\n", heading);
+  out += fmt::format("\n{}\n\n| rule | when it applies, and what it does |\n| --- | --- |\n", heading);
   for (const Rule& rule : rules) {
     const std::string next = rule.next.empty() ? "" : fmt::format(" → [{0}](#{0})", rule.next);
     out += fmt::format("| `{}` | {}{} |\n", rule.name, rule.explains, next);
@@ -77,8 +77,8 @@ std::string as_text(const House& house) {
   std::string out;
   for (const Table& table : house.tables) {
     out += fmt::format("{}: {}\n", table.name, table.about);
-    print_rows(out, "duties (every row that holds)", table.duties);
-    print_rows(out, "verdict (the first row that holds)", table.verdicts);
+    print_rows(out, "duties (every rule that applies is carried out)", table.duties);
+    print_rows(out, "verdicts (the first rule that applies decides)", table.verdicts);
     out += '\n';
   }
   return out;
@@ -86,13 +86,7 @@ std::string as_text(const House& house) {
 
 std::string as_markdown(const House& house) {
   std::string out =
-      "# The rules\n\n"
-      "Printed by `matriarch rules --markdown` from the tables themselves.\n\n"
-      "A decision walks from `prologue` to `situation`, from there to the table of the situation, and ends with `epilogue`.\n"
-      "In a table, every *duty* that holds is carried out, in order; of the *verdicts* the first that holds decides, here or in\n"
-      "the table it hands over to. `matriarch why` names the rows that fired. Numbers such as S8 name [invariants](invariants.md).\n"
-      "\n"
-      "An arrow is a row that hands over; every other row decides where it stands.\n";
+      "# Decision rules\n\nThis page is generated from the agent's rule tables by `matriarch rules --markdown`.\n\nEach decision starts with the table `prologue`, continues with `situation` and the table for the current situation, and ends with `epilogue`.\nIn a table, every *duty* that applies is carried out, in order. Then the first *verdict* that applies makes the decision, or\npasses it to another table. `matriarch why` shows the rules that applied. Numbers such as S8 refer to [invariants](invariants.md).\n\nAn arrow marks a rule that passes the decision to another table. Every other rule decides in its own table.\n";
   out += state_diagram(house);
   for (const Table& table : house.tables) {
     out += fmt::format("\n## {}\n\n{}\n", table.name, table.about);

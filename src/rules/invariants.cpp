@@ -87,10 +87,10 @@ class Checker {
   // ---- one action each ---------------------------------------------------------------------------------------------
 
   void operator()(const AcquireLease& acquire) {
-    if (!seen_.store.cluster) return broken("S4", "the lease is asked for without a view of the store");
+    if (!seen_.store.cluster) return broken("S4", "the lease is requested without a view of the store");
     if (acquire.replaces) return check_replacement(acquire);
     if (seen_.cluster().is_led_by(seen_.me()) || is_new_cluster()) return;  // binding our own key; the creator of the cluster
-    if (has_other_system()) broken("S12", "a node of another cluster asks for the lease");
+    if (has_other_system()) broken("S12", "a node of another cluster requests the lease");
     if (seen_.dynamic().pause) return;
     if (runs_as_primary(seen_)) check_primary_that_acquires();
     else if (!seen_.postgres.is_running && seen_.postgres.has_unlogged_rows) check_only_member_that_acquires();
@@ -98,31 +98,31 @@ class Checker {
   }
 
   void operator()(const ReleaseLease&) {
-    if (!seen_.dynamic().pause && runs_as_primary(seen_)) broken("S8", "the lease is given back while a primary runs");
+    if (!seen_.dynamic().pause && runs_as_primary(seen_)) broken("S8", "the lease is released while a primary is running");
   }
 
   void operator()(const ExtendLease& extend) {
     const auto& round = seen_.failsafe_round;
-    if (!round || !round->accepted || round->sent_at != extend.sent_at) broken("S14", "the lease is extended without everybody's consent");
+    if (!round || !round->accepted || round->sent_at != extend.sent_at) broken("S14", "the lease is extended without the consent of all members");
     if (!seen_.dynamic().failsafe_mode) broken("S14", "the lease is extended though failsafe mode is off");
   }
 
   void operator()(const StartTask& start) {
     const bool takes_it_over = model::pre_empts(start.request) && seen_.is_leader();
-    if ((seen_.task && !takes_it_over) || ++tasks_ > 1) broken("S17", fmt::format("task {} is started while another one owns the server", start.request.name));
+    if ((seen_.task && !takes_it_over) || ++tasks_ > 1) broken("S17", fmt::format("task {} is started while another task controls the server", start.request.name));
     check_upstream(start.request.upstream);
     if (seen_.store.cluster) check_task(start.request);
   }
 
   void operator()(const FollowByReload& follow) { check_upstream(follow.upstream); }
   void operator()(const FencePostgres&) {
-    if (seen_.dynamic().pause) broken("S16", "PostgreSQL is killed in pause");
+    if (seen_.dynamic().pause) broken("S16", "PostgreSQL is killed while the cluster is paused");
   }
 
   void operator()(const NameCandidate& named) { (*this)(ClearFailover{named.expected}); }
   void operator()(const ClearFailover&) {
     const bool holds = seen_.cluster().is_led_by(seen_.me()) || seen_.lease.holds(seen_.now);
-    if (!holds) broken("S20", "/failover is cleared by a node that does not lead");
+    if (!holds) broken("S20", "/failover is cleared by a node that is not the leader");
   }
 
   void operator()(const WriteSync& write) {
@@ -130,7 +130,7 @@ class Checker {
     const bool keeps_the_set = write.leader == recorded.leader && write.voters == recorded.voters && write.quorum == recorded.quorum;
     if (runs_as_primary(seen_) && recorded.has_deposed(seen_.me()) && !asked_for_me(seen_) && !seen_.dynamic().pause) broken("S32", "a primary that was replaced writes /sync");
     if (!seen_.lease.holds(seen_.now)) check_write_of_standby(write, keeps_the_set);
-    else if (write.leader != seen_.me() && !(keeps_the_set && write.fenced != recorded.fenced)) broken("S7", "/sync is written by a node that does not lead");
+    else if (write.leader != seen_.me() && !(keeps_the_set && write.fenced != recorded.fenced)) broken("S7", "/sync is written by a node that is not the leader");
     if (keeps_the_set) return;
     const int voters = static_cast<int>(write.voters.size());
     if (write.quorum < 0 || (write.quorum > 0 && write.quorum >= voters)) broken("S26", "/sync gets a quorum that other members cannot read");
@@ -149,7 +149,7 @@ class Checker {
 
   void operator()(const Exit& exit) {
     if (exit.set_data_aside && (seen_.lease.holds(seen_.now) || seen_.cluster().is_led_by(seen_.me()))) {
-      broken("S18", "the lock holder's data is set aside");
+      broken("S18", "the lock holder's data directory is renamed");
     }
   }
 
@@ -179,8 +179,8 @@ class Checker {
     const auto& task = seen_.task;
     const bool dies_already = task && task->request.kind == TaskKind::kDemote && task->request.demote == DemoteMode::kImmediateNoLock;
     const bool takes_it_again = seen_.cluster().is_unlocked() && (has<AcquireLease>() || seen_.lease.acquiring);
-    if (!dies_already && !takes_it_again && !has<FencePostgres>()) broken("S15", "a primary without the lease goes on");
-    if (has<GrantPermit>() && !takes_it_again) broken("S15", "the lease of another is to be renewed");
+    if (!dies_already && !takes_it_again && !has<FencePostgres>()) broken("S15", "a primary keeps running without the lease");
+    if (has<GrantPermit>() && !takes_it_again) broken("S15", "another member's lease would be renewed");
   }
 
   // ---- the take-over -----------------------------------------------------------------------------------------------
@@ -189,7 +189,7 @@ class Checker {
   void check_write_of_standby(const WriteSync& write, bool keeps_the_set) {
     const SyncKey& sync = seen_.cluster().sync;
     if (!sync.is_voter(seen_.me()) || (!sync.is_sealed() && !(keeps_the_set && sync.offer != 0 && write.fenced.contains(sync.leader)))) {
-      return broken("S7", "/sync is written by a node that does not lead");
+      return broken("S7", "/sync is written by a node that is not the leader");
     }
     for (const MemberName& name : sync.fenced) {
       if (name != (keeps_the_set ? sync.leader : seen_.me()) && !write.fenced.contains(name)) broken("S32", "a standby lifts a fence");
@@ -200,49 +200,49 @@ class Checker {
       const bool is_ahead = answer.lsn > seen_.postgres.lsn && answer.timeline >= seen_.postgres.replica_timeline;
       return sync.is_voter(peer.first) && answer.cut_for == sync.revision && answer.is_complete == true && !is_ahead;
     });
-    if (write.expected != sync.revision || seen_.cut_for != sync.revision || votes < sync.quorum) broken("S32", "a take-over without the votes for this fence");
-    if (agreed_to_a_primary_without_store()) broken("S14", "a take-over by a standby that agreed to a primary without store");
+    if (write.expected != sync.revision || seen_.cut_for != sync.revision || votes < sync.quorum) broken("S32", "a fast failover proceeds without the votes for this fence");
+    if (agreed_to_a_primary_without_store()) broken("S14", "a fast failover is made by a standby that accepted a primary in failsafe mode");
   }
 
   void check_replacement(const AcquireLease& acquire) {
     const SyncKey& sync = seen_.cluster().sync;
     const bool is_deposed = sync.leader == seen_.me() && sync.has_deposed(acquire.replaces->name) && acquire.sync_revision == sync.revision;
-    if (!is_deposed && seen_.fenced_by_command != acquire.replaces) broken("S32", "the key of a holder that is not fenced is replaced");
+    if (!is_deposed && seen_.fenced_by_command != acquire.replaces) broken("S32", "the leader key is taken from a holder that is not fenced");
   }
 
   // ---- the race ----------------------------------------------------------------------------------------------------
 
   void check_primary_that_acquires() {
     const Cluster& cluster = seen_.cluster();
-    if (seen_.postgres.timeline < cluster.timeline()) broken("S11", "a primary of an old timeline asks for the lease");
+    if (seen_.postgres.timeline < cluster.timeline()) broken("S11", "a primary on an old timeline requests the lease");
     const bool was_renamed = seen_.dynamic().pause && !seen_.former_name.empty() && same_name(cluster.sync.leader, seen_.former_name);
     const bool is_replaced = seen_.dynamic().synchronous() && cluster.sync.active() && !same_name(cluster.sync.leader, seen_.me()) && !was_renamed;
-    if (is_replaced) broken("S11", "a primary that does not lead the synchronous set asks for the lease");
+    if (is_replaced) broken("S11", "a primary that is not the leader in /sync requests the lease");
     if (any_peer(seen_, decision_, [&](const PeerStatus& answer) { return answer.timeline > seen_.postgres.timeline; })) {
-      broken("S11", "a primary asks for the lease though a member is on a higher timeline");
+      broken("S11", "a primary requests the lease though a member is on a higher timeline");
     }
   }
 
   void check_only_member_that_acquires() {
     const Cluster& cluster = seen_.cluster();
     const auto& control = seen_.postgres.control;
-    if (!control || control->checkpoint_lsn < cluster.status.optime) broken("S10", "a stopped server asks for the lease with less than it had");
-    if (!cluster.sync.voters.empty()) broken("S10", "a stopped server asks for the lease though another may have more");
+    if (!control || control->checkpoint_lsn < cluster.status.optime) broken("S10", "a stopped server requests the lease with less WAL than it had before");
+    if (!cluster.sync.voters.empty()) broken("S10", "a stopped server requests the lease though another member may have more WAL");
   }
 
   void check_standby_that_acquires() {
-    if (seen_.settings->tags.nofailover() && !asked_for_me(seen_)) broken("S10", "a node tagged nofailover asks for the lease");
+    if (seen_.settings->tags.nofailover() && !asked_for_me(seen_)) broken("S10", "a node tagged nofailover requests the lease");
     const bool watchdog_is_missing = seen_.settings->watchdog.mode == WatchdogMode::kRequired && !seen_.watchdog_healthy;
-    if (watchdog_is_missing && !request_steers(seen_)) broken("S10", "a node without its required watchdog asks for the lease");
+    if (watchdog_is_missing && !request_steers(seen_)) broken("S10", "a node without its required watchdog requests the lease");
     if (!request_steers(seen_)) check_automatic_race();
     else if (seen_.cluster().failover->is_switchover()) check_votes();
     if (!asked_for_me(seen_) && any_peer(seen_, decision_, [](const PeerStatus& answer) { return answer.in_recovery == false; })) {
-      broken("S13", "a standby asks for the lease though a member runs as a primary");
+      broken("S13", "a standby requests the lease though a member is running as a primary");
     }
-    if (agreed_to_a_primary_without_store()) broken("S14", "a standby asks for the lease though it agreed to a primary without store");
+    if (agreed_to_a_primary_without_store()) broken("S14", "a standby requests the lease though it accepted a primary in failsafe mode");
     const auto& listed = seen_.cluster().failsafe;
     if (seen_.dynamic().failsafe_mode && listed && !listed->empty() && !listed->contains(seen_.me())) {
-      broken("S14", "a node outside the failsafe topology asks for the lease");
+      broken("S14", "a node outside the failsafe topology requests the lease");
     }
   }
 
@@ -259,15 +259,15 @@ class Checker {
     if (dynamic.synchronous() && cluster.sync.active() && is_in_sync_set(cluster.sync, seen_.me())) {
       const Lsn seen_here = decision_.memory.evidence.kept_up_to.known() ? decision_.memory.evidence.kept_up_to : cluster.status.optime;
       const bool has_all_it_had = reaches(seen_.postgres.lsn, published_position(cluster, seen_.me()).value_or(seen_here));
-      if (!has_all_it_had) broken("S10", "a member of the synchronous set asks for the lease with less than it had");
+      if (!has_all_it_had) broken("S10", "a member of the synchronous set requests the lease with less WAL than it had before");
     } else if (bytes_behind(seen_.postgres.lsn, cluster.status.optime) > allowed) {
-      broken("S10", "a lagging standby asks for the lease");
+      broken("S10", "a lagging standby requests the lease");
     }
     if (dynamic.check_timeline && !dynamic.standby_cluster && seen_.postgres.replica_timeline < cluster.timeline()) {
-      broken("S11", "a standby of an old timeline asks for the lease");
+      broken("S11", "a standby on an old timeline requests the lease");
     }
     if (!counts_votes() && dynamic.synchronous() && cluster.sync.active() && !is_in_sync_set(cluster.sync, seen_.me()) && !is_past_restarted_set()) {
-      broken("S10", "a node outside the synchronous set asks for the lease");
+      broken("S10", "a node outside the synchronous set requests the lease");
     }
     check_votes();
   }
@@ -289,7 +289,7 @@ class Checker {
     return seen_.dynamic().synchronous() && sync.active() && (seen_.dynamic().synchronous_mode == SynchronousMode::kQuorum || sync.quorum > 0);
   }
   void check_votes() {
-    if (counts_votes() && !has_votes()) broken("S6", "a node asks for the lease without the votes of the synchronous set");
+    if (counts_votes() && !has_votes()) broken("S6", "a node requests the lease without the votes of the synchronous set");
   }
 
   // A vote is a member of the set that answered, is in recovery, and does not claim to be further than we are: on a later timeline, or on the
@@ -328,29 +328,29 @@ class Checker {
       case TaskKind::kPromote: check_promotion(); break;
       case TaskKind::kStart:
         if (!seen_.lease.holds(seen_.now)) broken("S4", "a primary is started without the lease");
-        if (paused) broken("S16", "PostgreSQL is started in pause");
+        if (paused) broken("S16", "PostgreSQL is started while the cluster is paused");
         break;
       case TaskKind::kDemote:
-        if (paused && !cluster.failover) broken("S16", "a primary is demoted in pause without a request");
+        if (paused && !cluster.failover) broken("S16", "a primary is demoted without a request while the cluster is paused");
         break;
       case TaskKind::kBootstrap:
       case TaskKind::kBootstrapStandbyLeader:
-        if (paused) broken("S16", "a cluster is created in pause");
+        if (paused) broken("S16", "a cluster is created while paused");
         if (seen_.postgres.data_directory != DataDirectory::kEmpty) broken("S18", "a cluster is created over existing data");
-        if (cluster.leader) broken("S18", "a cluster is created though one is led already");
+        if (cluster.leader) broken("S18", "a cluster is created though there is already a leader");
         break;
       case TaskKind::kClone:
-        if (paused) broken("S16", "a copy is made in pause");
-        if (seen_.postgres.data_directory != DataDirectory::kEmpty) broken("S18", "existing data is replaced by a copy unasked");
+        if (paused) broken("S16", "a base backup is taken while the cluster is paused");
+        if (seen_.postgres.data_directory != DataDirectory::kEmpty) broken("S18", "existing data is replaced by a base backup without a request");
         if (leads) broken("S18", "the lock holder's data is replaced");
         break;
       case TaskKind::kReinitialize:
         if (leads && !seen_.dynamic().standby_cluster) broken("S18", "the lock holder's data is replaced");
-        if (!cluster.leader && !seen_.dynamic().standby_cluster && !agreed_to_a_primary_without_store()) broken("S18", "data is replaced though there is no leader to copy");
+        if (!cluster.leader && !seen_.dynamic().standby_cluster && !agreed_to_a_primary_without_store()) broken("S18", "data is replaced though there is no leader to copy from");
         break;
       case TaskKind::kRewind:
         if (leads && !seen_.dynamic().standby_cluster) broken("S18", "the lock holder's data is rewound");
-        if (paused && runs_as_primary(seen_)) broken("S16", "a running primary is rewound in pause");
+        if (paused && runs_as_primary(seen_)) broken("S16", "a running primary is rewound while the cluster is paused");
         break;
       case TaskKind::kPostBootstrap:
       case TaskKind::kFollow:
@@ -362,27 +362,27 @@ class Checker {
 
   void check_promotion() {
     const Cluster& cluster = seen_.cluster();
-    if (seen_.lease.outcome != LeaseOutcome::kHeld || !seen_.lease.holds(seen_.now)) broken("S4", "a promotion without the lease");
-    if (!seen_.lease.armed) broken("S4", "a promotion that the guardian does not watch");
-    if (!seen_.store.fresh) broken("S4", "a promotion on a view from before the lease");
-    if (!cluster.is_led_by(seen_.me())) broken("S4", "a promotion though the view shows another leader or none");
-    if (seen_.lease.valid_until - seen_.now < seen_.fence_budget) broken("S4", "a promotion with too little of the lease left");
+    if (seen_.lease.outcome != LeaseOutcome::kHeld || !seen_.lease.holds(seen_.now)) broken("S4", "a promotion starts without the lease");
+    if (!seen_.lease.armed) broken("S4", "a promotion starts while the guardian is not watching the lease");
+    if (!seen_.store.fresh) broken("S4", "a promotion is based on a view from before the lease was acquired");
+    if (!cluster.is_led_by(seen_.me())) broken("S4", "a promotion starts though the view shows another leader or none");
+    if (seen_.lease.valid_until - seen_.now < seen_.fence_budget) broken("S4", "a promotion starts with too little of the lease left");
     const bool is_signalled = seen_.postgres.role == PostgresRole::kPromoted;  // the signal cannot be taken back
-    if (seen_.dynamic().synchronous() && !is_signalled && !same_name(cluster.sync.leader, seen_.me())) broken("S7", "a promotion before /sync names the new leader");
+    if (seen_.dynamic().synchronous() && !is_signalled && !same_name(cluster.sync.leader, seen_.me())) broken("S7", "a promotion starts before /sync names the new leader");
     const bool was_asked_for = cluster.failover && cluster.failover->candidate == seen_.me();
-    if (seen_.dynamic().pause && !was_asked_for) broken("S16", "a promotion in pause that nobody asked for");
-    if (seen_.dynamic().standby_cluster) broken("S16", "a promotion in a standby cluster");
+    if (seen_.dynamic().pause && !was_asked_for) broken("S16", "a promotion starts without a request while the cluster is paused");
+    if (seen_.dynamic().standby_cluster) broken("S16", "a promotion starts in a standby cluster");
   }
 
   void check_upstream(const std::optional<Upstream>& upstream) {
     if (!upstream) return;
-    if (!upstream->name.empty() && upstream->name == seen_.me()) broken("S22", "a node is to follow itself");
-    if (seen_.store.cluster && seen_.cluster().sync.fenced.contains(upstream->name)) broken("S32", "a node is to follow a fenced member");
+    if (!upstream->name.empty() && upstream->name == seen_.me()) broken("S22", "a node would follow itself");
+    if (seen_.store.cluster && seen_.cluster().sync.fenced.contains(upstream->name)) broken("S32", "a node would follow a fenced member");
     const auto& remote = seen_.dynamic().standby_cluster;
     const std::string restore = remote ? remote->restore_command : std::string();
     const std::string cleanup = remote ? remote->archive_cleanup_command : std::string();
     if (upstream->restore_command != restore || upstream->archive_cleanup_command != cleanup) {
-      broken("S22", "a command that the configuration does not have is to be run");
+      broken("S22", "a command that is not in the configuration would be run");
     }
   }
 
@@ -396,7 +396,7 @@ class Checker {
     const int needed = names.kind == SyncNames::Kind::kPriority ? std::min(names.num, static_cast<int>(waited.size())) : names.num;
     const int confirmed = std::max(0, needed - outside);
     if (quorum < static_cast<int>(universe.size()) - confirmed) {
-      broken("S9", fmt::format("{} would let a synchronous standby that lacks confirmed commits be promoted", what));
+      broken("S9", fmt::format("{} would allow the promotion of a synchronous standby that lacks acknowledged commits", what));
     }
   }
 

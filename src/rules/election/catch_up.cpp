@@ -15,14 +15,14 @@ using model::Milliseconds;
 
 // The REST API waits 20 s for the outcome.
 constexpr Milliseconds kCatchUpWithin{10'000};
-// Where no candidate is named, any of them may win. So all are awaited for this long after the beginning.
+// If no candidate is named, any standby may win. So the switchover waits for all of them, for this long after it began.
 constexpr Milliseconds kForAllCandidates{1'000}, kForAllAnswers{100};
 constexpr Milliseconds kBetweenQuestions{25};
 
 bool switchover_is_due(const Situation& s) {
   return request_is_in_force(s) && cluster(s).failover->is_switchover();
 }
-// A primary that has started again begins anew.
+// A primary that has restarted starts the timer again.
 bool catch_up_is_timed(const Situation& s) {
   const auto& known = as_leader(s).catch_up;
   return known && known->request == cluster(s).failover->revision && known->since >= s.seen.postgres.state_since;
@@ -69,7 +69,7 @@ CandidatesProgress progress_of_candidates(const Situation& s) {
   return progress;
 }
 
-// Null: no switchover from this leader names a member that may lead.
+// The member that a switchover from this leader names, if it may be promoted. Otherwise null.
 const model::Member* named_successor(const Situation& s) {
   if (!switchover_is_due(s) || cluster(s).failover->leader != me(s)) return nullptr;
   const model::Member* member = cluster(s).find(cluster(s).failover->candidate);
@@ -85,8 +85,9 @@ const model::Member* asynchronous_successor(const Situation& s) {
 std::vector<Rule> catch_up_duties() {
   return {
       {"catch-up-begins", catch_up_begins, note_beginning,
-       "A switchover is due: its candidates have 10 s from now to catch up."},
-      {"catch-up-goal", goal_was_measured, note_goal, "They have to replay what this leader has now."},
+       "A switchover is due: give its candidates 10 s to catch up."},
+      {"catch-up-goal", goal_was_measured, note_goal,
+       "Record the leader's current WAL position, which the candidates have to replay."},
   };
 }
 
@@ -139,7 +140,7 @@ std::string why_candidate_is_not_synchronous(const Situation& s, bool it_streams
   if (member == nullptr) return {};
   const std::string cause = member->tags.nosync() ? "it is tagged nosync, or its sync_priority is 0"
                             : !it_streams
-                                ? "it does not stream from the primary"
+                                ? "it is not streaming from the primary"
                                 : fmt::format("it has not caught up within {} s", kCatchUpWithin.count() / 1000);
   return fmt::format("Member {} could not be made a synchronous standby: {}", member->name, cause);
 }

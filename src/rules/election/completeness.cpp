@@ -15,8 +15,8 @@ using model::Memory;
 constexpr model::Milliseconds kAskLeaderAgainAfter{1'000};
 
 // Whether this server has served as the primary, and still has that data. A crash changes nothing, but a server that is
-// left to the operator may come back with other data. It must have answered a query: a silent one is taken for a
-// primary by its files, which is a precaution and no proof.
+// left to the operator may come back with other data. The server must have answered a query: an unresponsive one is
+// treated as a primary based on its files, which is a precaution and not proof.
 bool has_served(const Situation& s) {
   const auto& server = s.seen.postgres;
   if (holds_lease(s) && server.is_running && server.is_primary && !server.query_failed) return true;
@@ -70,8 +70,8 @@ Plan ask_leader(const Situation& s) {
   return plan;
 }
 
-// The store has to confirm that the member which told its position still leads. One that was replaced knows nothing of
-// what this standby confirmed for its successor.
+// The store has to confirm that the member which reported its position is still the leader. A leader that was replaced
+// knows nothing of what this standby acknowledged for its successor.
 bool must_confirm_leader(const Situation& s) {
   return needs_goal(s) && !must_ask_leader(s);
 }
@@ -88,11 +88,14 @@ Plan confirm_leader(const Situation& s) {
 std::vector<Rule> completeness_duties() {
   return {
       {"ask-leaders-position", must_ask_leader, ask_leader,
-       "This standby was started, and may be an older copy: ask the leader how far it is (S31)."},
+       "This standby has just started, and may have been restored from an older copy: ask the leader for its WAL "
+       "position (S31)."},
       {"confirm-leaders-position", must_confirm_leader, confirm_leader,
-       "Read the store: if it still names that leader, the standby is complete from that position on (S31)."},
+       "Read the store. If it still names the same leader, this standby is complete once it reaches that leader's "
+       "position (S31)."},
       {"completeness-changed", evidence_changed, note_evidence,
-       "This server has reached that position, or serves as the primary, or its data may no longer be that primary's."},
+       "Record whether this server is complete: it has reached the leader's position, it serves as the primary, or its "
+       "data may have been replaced since it served."},
   };
 }
 

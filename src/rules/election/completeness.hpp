@@ -1,4 +1,4 @@
-// How this server comes to be complete, and so gets its vote (docs/reference/invariants.md S31).
+// How this server becomes complete, and thereby gets its vote (docs/reference/invariants.md S31).
 #pragma once
 
 #include "rules/engine/rule.hpp"

@@ -31,8 +31,8 @@ Names known_members(const Situation& s) {
   return names;
 }
 
-// Whom to ask in a requested race. The old leader does not compete, but has a vote. A member that has said that it is a
-// primary is asked until it says otherwise (S13).
+// The members to poll in a requested election. The old leader does not compete, but has a vote. A member that has
+// reported being a primary is polled until it reports otherwise (S13).
 Names members_for_request(const Situation& s, const succession::Electorate& all) {
   Names names;
   for (const auto& [name, member] : cluster(s).members) {
@@ -90,7 +90,7 @@ model::Instant since_resumed(const Situation& s) {
   return latest(since_leaderless(s), s.memory.evidence.pause.ended_at);
 }
 
-// This holds also where commits wait for standbys: such a primary goes on answering reads.
+// This also applies with synchronous replication, since such a primary still answers reads.
 bool pause_may_go_on(const Situation& s) {
   const MemberName primary = primary_of_the_pause(s);
   if (primary.empty() || s.memory.evidence.pause.primary_has_stopped || cluster(s).sync.has_deposed(primary))
@@ -120,7 +120,7 @@ bool processes_are_gone(const Situation& s, const MemberName& primary) {
          (stream.is_up || s.seen.now < stream.since + ttl(s));
 }
 
-// A firewall refuses connections too. So after one false alarm, refusals count as ordinary silence.
+// A firewall refuses connections too. So after one false alarm, refused probes count like unanswered ones.
 bool needs_no_patience(const Situation& s, const MemberName& primary) {
   return processes_are_gone(s, primary) &&
          succession::false_alarms(s.memory.suspicion, s.seen.dynamic(), s.seen.now) == 0;

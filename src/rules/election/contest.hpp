@@ -1,4 +1,4 @@
-// This node as a candidate: what succession/ is asked with, and the plans that follow from its answers.
+// This node as a candidate: the input for succession/, and the plans that follow from its answers.
 #pragma once
 
 #include "rules/engine/peers.hpp"
@@ -13,31 +13,32 @@ inline constexpr const char* kNotHealthiest = "following a different leader beca
 struct Contest {
   succession::Candidate me;
   succession::Electorate all;
-  // By the position that the leader has published, which has no timeline.
+  // Judged by the position that the leader has published, which has no timeline.
   bool has_leaders_last_wal() const { return has_all(me.at, {.lsn = all.cluster.status.optime}); }
   succession::Obstacle obstacle(Reason reason) const { return succession::obstacle(reason, me, all); }
 };
-// Lives as long as `s`.
+// The result lives as long as `s`.
 const Contest& contest(const Situation& s);
 
 model::Instant since_resumed(const Situation& s);
-// The primary of a pause has not been seen to stop, and was not deposed.
+// True if the member that was the primary during a pause has not been seen to stop, and was not deposed.
 bool pause_may_go_on(const Situation& s);
-// This race is run while the old primary's key, or its pause, lasts.
+// True if this election runs while the old primary's key, or its pause, still lasts.
 bool takes_over(const Situation& s);
 // This node has made itself the leader in /sync, and the key is still the old primary's.
 bool has_committed(const Situation& s);
-// Its host refuses the probes, and the stream from it has ended lately: neither agent nor server seems to be there.
+// True if the primary's host refuses the probes and its stream has recently ended: neither agent nor server seems to be
+// running.
 bool processes_are_gone(const Situation& s, const model::MemberName& primary);
-// The primary's processes are gone, which is no silence that could pass: a take-over need not wait.
+// True if the primary's processes are gone. Unlike a stall, that will not pass, so a fast failover need not wait.
 bool needs_no_patience(const Situation& s, const model::MemberName& primary);
-// Until when the old primary may veto the seal undisturbed.
+// The end of the time in which the old primary may veto the seal undisturbed.
 model::Moment end_of_grace(const Situation& s);
 
-// Follow whoever leads, and ask again a little later while nobody does.
+// Follows the leader, and polls again a little later while there is none.
 Plan stand_back(const Situation& s, std::string says, std::string note = {});
 
-// A row of the race is `has<reason>, stand_back_for<reason>`.
+// A rule of the election is written as `has<reason>, stand_back_for<reason>`.
 template <Reason reason>
 bool has(const Situation& s) {
   return contest(s).obstacle(reason).has_value();

@@ -1,4 +1,4 @@
-// Slots that PostgreSQL 17 and later copy to the standbys by themselves.
+// Slots that PostgreSQL 17 and later synchronize to the standbys.
 #pragma once
 
 #include <set>
@@ -8,12 +8,13 @@
 
 namespace matriarch::rules {
 
-// Of a primary: those that its successor should have.
+// On a primary: the slots that its successor should have.
 std::set<std::string> failover_slots(const Situation& s);
 
-// Of a standby that is set to copy them: those of which no copy would outlive its promotion.
+// On a standby that synchronizes slots: the slots that have no copy that would survive its promotion.
 std::set<std::string> unfinished_slots(const Situation& s);
-// Of a primary: the logical slots of which no standby gets a copy, so that their consumers miss them on the next one.
+// On a primary: the logical slots that are copied to no standby, so that their consumers will not find them on the next
+// primary.
 std::vector<std::string> unkept_slots(const Situation& s);
 
 }  // namespace matriarch::rules

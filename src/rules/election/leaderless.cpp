@@ -25,10 +25,10 @@ constexpr const char* kAcquired = "acquired session lock as a leader";
 // ---- an acquisition that is under way ------------------------------------------------------------------------------
 
 bool acquiring(const Situation& s) { return s.seen.lease.acquiring; }
-Plan await_acquisition(const Situation&) { return {.says = "trying to obtain the leader lock", .keep_lease = true}; }
+Plan await_acquisition(const Situation&) { return {.says = "trying to acquire the leader lock", .keep_lease = true}; }
 
 Plan read_the_store_again(const Situation&) {
-  return {.says = "obtained the leader lock, reading the store again", .keep_lease = true, .needs = {.linearizable_view = true}};
+  return {.says = "acquired the leader lock; reading the store again", .keep_lease = true, .needs = {.linearizable_view = true}};
 }
 
 Plan await_newer_view(const Situation& s) {
@@ -55,9 +55,8 @@ bool replaced_primary_in_pause(const Situation& s) {
 }
 Plan leave_lock_free(const Situation& s) {
   const std::string since = sync_active(s) ? fmt::format("/sync names {} as the leader", cluster(s).sync.leader)
-                                           : fmt::format("another primary has begun timeline {}", cluster(s).timeline());
-  return {.says = fmt::format("continue to run as primary without lock: {}, commits confirmed there may be missing here; "
-                              "ask for a failover to this node to lead all the same", since)};
+                                           : fmt::format("another primary has started timeline {}", cluster(s).timeline());
+  return {.says = fmt::format("continue to run as primary without lock: {}, and commits acknowledged there may be missing here; to make this node the leader anyway, request a failover to it", since)};
 }
 
 bool requested_in_pause(const Situation& s) {
@@ -98,7 +97,7 @@ bool old_primary_still_runs(const Situation& s) {
   return !answer || !answer->reachable || !answer->in_recovery.value_or(false);
 }
 Plan leave_one_primary(const Situation& s) {
-  Plan plan{.says = "not promoting: the old primary still runs, it streams to this node; stop its PostgreSQL, or start its agent again",
+  Plan plan{.says = "not promoting: the old primary is still running and streaming to this node; stop its PostgreSQL, or start its agent again",
             .needs = {.fresh_positions = true}, .wake_at = s.seen.now + kAskAgainAfter};
   const model::MemberName old = old_primary(s);
   if (!old.empty() && old != me(s) && must_ask(s, {old}, since_leaderless(s))) plan.needs.poll_peers = {old};
@@ -129,7 +128,7 @@ Plan demote_without_lease(const Situation&) {
 
 bool primary_of_old_timeline(const Situation& s) { return primary(s) && s.seen.postgres.timeline < cluster(s).timeline(); }
 Plan demote_old_timeline(const Situation& s) {
-  Plan plan = demote("another primary was promoted since", kDemotedAsNotHealthiest);
+  Plan plan = demote("another primary has been promoted since", kDemotedAsNotHealthiest);
   plan.notes.push_back(fmt::format("My timeline {} is behind last known cluster timeline {}", s.seen.postgres.timeline, cluster(s).timeline()));
   return plan;
 }
@@ -155,7 +154,7 @@ Plan demote_overtaken(const Situation&) { return demote("a member is on a higher
 
 bool primary_must_ask(const Situation& s) { return primary(s) && must_ask(s, contest(s).all.asked, since_leaderless(s)); }
 Plan ask_everybody(const Situation& s) {
-  return {.says = "asking the other members before taking the leader lock",
+  return {.says = "polling the other members before acquiring the leader lock",
           .keep_lease = s.seen.is_leader(),
           .needs = {.poll_peers = contest(s).all.asked},
           .wake_at = s.seen.now + kPatienceWithTheSilent};
@@ -164,7 +163,7 @@ bool primary_must_wait(const Situation& s) {
   return primary(s) && !without_answer(s, contest(s).all.asked, since_leaderless(s)).empty() && s.seen.now < s.seen.peers_asked_at + kPatienceWithTheSilent;
 }
 Plan await_answers(const Situation& s) {
-  return {.says = "asking the other members before taking the leader lock", .keep_lease = s.seen.is_leader(),
+  return {.says = "polling the other members before acquiring the leader lock", .keep_lease = s.seen.is_leader(),
           .wake_at = s.seen.peers_asked_at + kPatienceWithTheSilent};
 }
 Plan take_lock_as_primary(const Situation& s) { return acquire(s, kAcquired); }
@@ -181,7 +180,7 @@ Plan abstain(const Situation& s) {
   return plan;
 }
 
-Plan leave_it_to_faster_standby(const Situation& s) { return stand_back(s, "leaving the leader lock to a standby that is ready sooner"); }
+Plan leave_it_to_faster_standby(const Situation& s) { return stand_back(s, "leaving the leader lock to a standby that can be promoted sooner"); }
 
 Plan stand_back_as_not_allowed(const Situation& s) {
   return stand_back(s, "following a different leader because I am not allowed to promote");
@@ -208,13 +207,13 @@ bool another_is_fitter(const Situation& s) {
 Plan stand_back_as_unfit(const Situation& s) {
   const model::Troubles& handicaps = contest(s).me.handicaps;
   const bool is_of_disks = troubles_of(handicaps, model::Topic::kDisks) == handicaps;
-  return stand_back(s, kNotHealthiest, (is_of_disks ? "the disk: " : "") + to_text(handicaps));
+  return stand_back(s, kNotHealthiest, (is_of_disks ? "disk: " : "") + to_text(handicaps));
 }
 
 // A consent that was given before this agent was restarted is forgotten here, but the primary that has it counts on it.
 bool consent_may_be_forgotten(const Situation& s) { return !may_count_on_forgotten_consent(s).empty(); }
 Plan await_end_of_consent(const Situation& s) {
-  Plan plan = stand_back(s, kNotHealthiest, "this agent has just started: a member that does not answer may be a primary in failsafe mode");
+  Plan plan = stand_back(s, kNotHealthiest, "this agent has just started, and an unreachable member may still be the primary in failsafe mode");
   Names whom = may_count_on_forgotten_consent(s);  // a switchover does not ask the former leader by itself
   whom.insert(contest(s).all.asked.begin(), contest(s).all.asked.end());
   const bool answers_are_old = s.seen.peers_complete && s.seen.now >= s.seen.peers_asked_at + kAskAgainAfter;
@@ -228,8 +227,8 @@ bool own_cut_is_missing(const Situation& s) { return contest(s).all.needs_cuts()
 Plan await_own_cut(const Situation& s) {
   Plan plan =
       stand_back(s, s.seen.now < end_of_grace(s)
-                        ? fmt::format("{} is silent: a take-over has begun, and it may still object", former_leader(s))
-                        : "ending replication: this node votes once its WAL receiver has stopped for certain");
+                        ? fmt::format("{} is unreachable: a fast failover has started, which that member can still veto", former_leader(s))
+                        : "stopping replication: this node votes once its WAL receiver is confirmed to have stopped");
   if (must_ask(s, contest(s).all.asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).all.asked;
   return plan;
 }
@@ -247,43 +246,43 @@ Plan stand_back_outside_sync(const Situation& s) {
 Table leaderless_table() {
   return {
       .name = "leaderless",
-      .about = "Nobody holds the leader lock: who may take it.",
+      .about = "No member holds the leader lock. These rules decide whether this node may try to acquire it.",
       .verdicts =
           {
-              {"primary-without-lease", primary_without_lease, demote_without_lease, "A primary whose lease was lost is killed; it may come back as a standby (S15)."},
-              {"acquiring", acquiring, await_acquisition, "Our request for the lock is on its way."},
-              {"won-but-not-seen", view_predates_lease, read_the_store_again, "We obtained the lock, but this view is older than that."},
-              {"asked-already", asked_for_the_lock_already, await_newer_view, "We asked for the lock on this very view: read the store again before asking again."},
+              {"primary-without-lease", primary_without_lease, demote_without_lease, "This primary has lost its lease: kill it. It may come back as a standby (S15)."},
+              {"acquiring", acquiring, await_acquisition, "This node's request for the lock is in progress."},
+              {"won-but-not-seen", view_predates_lease, read_the_store_again, "This node has acquired the lock, but its view of the store is older: read the store again."},
+              {"asked-already", asked_for_the_lock_already, await_newer_view, "This node has already requested the lock based on this view: read the store again before the next attempt."},
               {"replaced-primary-in-pause", replaced_primary_in_pause, leave_lock_free,
-               "In pause an old primary was started by hand, and another node has led since: it does not take the lock (S11')."},
-              {"primary-in-pause", primary_in_pause, take_lock_as_primary, "In pause a running primary of this cluster takes the free lock."},
-              {"wishes-without-leader", standby_is_asked_for, hand_over, "An operator asked for a restart of this standby, or for a copy of a leader that is missing.", "wishes"},
+               "The cluster is paused, and an old primary was started manually although another node has been the primary since: it does not acquire the lock (S11')."},
+              {"primary-in-pause", primary_in_pause, take_lock_as_primary, "The cluster is paused, and this node runs as its primary: acquire the free lock."},
+              {"wishes-without-leader", standby_is_asked_for, hand_over, "An operator requested a restart of this standby, or a reinitialization although there is no leader.", "wishes"},
               {"old-primary-still-runs", old_primary_still_runs, leave_one_primary,
-               "An operator asked for a failover, but the old primary has lost only its agent, in a pause: there would be two (S13)."},
-              {"requested-in-pause", requested_in_pause, hand_over, "In pause an operator asked for a failover.", "requested-race"},
-              {"nobody-races-in-pause", paused, stay_as_is, "In pause nobody else takes the lock.", "following"},
-              {"primary-of-old-timeline", primary_of_old_timeline, demote_old_timeline, "A primary whose timeline is behind the cluster's was replaced: kill it (S11)."},
-              {"primary-replaced-in-sync", primary_replaced_in_sync, demote_replaced, "Another node leads the synchronous set: kill this primary (S11')."},
+               "An operator requested a failover, but the old primary only lost its agent during a pause and is still running: there would be two primaries (S13)."},
+              {"requested-in-pause", requested_in_pause, hand_over, "The cluster is paused, and an operator requested a failover.", "requested-race"},
+              {"nobody-races-in-pause", paused, stay_as_is, "While the cluster is paused, no other node acquires the lock.", "following"},
+              {"primary-of-old-timeline", primary_of_old_timeline, demote_old_timeline, "This primary's timeline is behind the cluster's, so it has been replaced: kill it (S11)."},
+              {"primary-replaced-in-sync", primary_replaced_in_sync, demote_replaced, "/sync names another node as the leader: kill this primary (S11')."},
               {"primary-outside-failsafe", primary_outside_failsafe, demote_outside_failsafe, "This primary is not in the failsafe topology: kill it (S14)."},
               {"peer-on-higher-timeline", peer_on_higher_timeline, demote_overtaken, "A member is on a higher timeline than this primary: kill it (S11')."},
-              {"primary-asks-members", primary_must_ask, ask_everybody, "A running primary asks the others for their timelines before it takes the lock."},
-              {"primary-awaits-members", primary_must_wait, await_answers, "A running primary waits briefly for the answers."},
-              {"primary-takes-lock", primary, take_lock_as_primary, "A running primary that nobody has overtaken takes the free lock."},
-              {"standby-still-starting", still_starting, let_it_start, "A standby that is still starting does not race."},
-              {"take-over-committed", has_committed, hand_over, "This node has made itself the leader in /sync: the key comes next.", "take-over"},
-              {"wal-still-moves", wal_still_moves, postpone_race, "WAL still arrives from the old primary and primary_race_backoff is set: wait for it to end."},
-              {"abstaining", abstaining, abstain, "This node gave the lock back because it could not be promoted: let others go first.", "following"},
-              {"has-yielded", has_just_yielded, leave_it_to_faster_standby, "This node gave the lock back for a standby that is ready sooner: leave it to that one for 3 s.", "following"},
-              {"not-allowed-to-promote", has<Reason::kNotAllowed>, stand_back_as_not_allowed, "Tagged nofailover: never lead (S10).", "following"},
+              {"primary-asks-members", primary_must_ask, ask_everybody, "This node runs as a primary: poll the other members for their timelines before acquiring the lock."},
+              {"primary-awaits-members", primary_must_wait, await_answers, "This node runs as a primary: wait briefly for the other members' answers."},
+              {"primary-takes-lock", primary, take_lock_as_primary, "This node runs as a primary and has not been replaced: acquire the free lock."},
+              {"standby-still-starting", still_starting, let_it_start, "This standby is still starting, and does not take part in the election."},
+              {"take-over-committed", has_committed, hand_over, "This node has made itself the leader in /sync: acquire the leader key next.", "take-over"},
+              {"wal-still-moves", wal_still_moves, postpone_race, "WAL still arrives from the old primary, and primary_race_backoff is set: wait for the WAL to end."},
+              {"abstaining", abstaining, abstain, "This node released the lock because it could not be promoted: let the other members go first.", "following"},
+              {"has-yielded", has_just_yielded, leave_it_to_faster_standby, "This node released the lock for a standby that can be promoted sooner: leave the lock to that standby for 3 s.", "following"},
+              {"not-allowed-to-promote", has<Reason::kNotAllowed>, stand_back_as_not_allowed, "This node is tagged nofailover, and is never promoted (S10).", "following"},
               {"consent-may-be-forgotten", consent_may_be_forgotten, await_end_of_consent,
-               "An agent that has just started may have agreed to a primary without store: until a ttl has passed the last leader, or else every member, must be known to have stopped (S14).", "following"},
-              {"outside-failsafe", has<Reason::kOutsideFailsafe>, stand_back_for<Reason::kOutsideFailsafe>, "Not in the failsafe topology: a primary without store would not know of us (S14).", "following"},
-              {"await-own-cut", own_cut_is_missing, await_own_cut, "A fenced member may still run as a primary: only a standby that has ended its stream may stand for election (S32).", "following"},
-              {"requested-race", request_is_in_force, hand_over, "An operator asked for a switchover or failover: it steers the race.", "requested-race"},
-              {"watchdog-unusable", has<Reason::kNoWatchdog>, stand_back_for<Reason::kNoWatchdog>, "The watchdog is required and unusable: do not lead (S10).", "following"},
-              {"disk-in-trouble", another_is_fitter, stand_back_as_unfit, "This node is not fit, as with a disk that is full, and a fit member has as much WAL: leave the lead to that one, for a ttl at most.", "following"},
-              {"outside-sync", has<Reason::kOutsideSyncSet>, stand_back_outside_sync, "Not in the synchronous set: confirmed commits may be missing here (S10).", "following"},
-              {"race", always, hand_over, "Compare with the others.", "race"},
+               "This agent has just started, and may have accepted a primary in failsafe mode before. Until a ttl has passed, the last leader, or else every member, must be known to have stopped (S14).", "following"},
+              {"outside-failsafe", has<Reason::kOutsideFailsafe>, stand_back_for<Reason::kOutsideFailsafe>, "This node is not in the failsafe topology, so a primary in failsafe mode would not know about it (S14).", "following"},
+              {"await-own-cut", own_cut_is_missing, await_own_cut, "A fenced member may still run as a primary: this standby may be elected only after it has stopped replication (S32).", "following"},
+              {"requested-race", request_is_in_force, hand_over, "An operator requested a switchover or failover: the request governs the election.", "requested-race"},
+              {"watchdog-unusable", has<Reason::kNoWatchdog>, stand_back_for<Reason::kNoWatchdog>, "The watchdog is required but unusable: do not promote this node (S10).", "following"},
+              {"disk-in-trouble", another_is_fitter, stand_back_as_unfit, "This node has a fault, such as a full disk, and a healthy member has as much WAL: leave the lock to that member, for at most a ttl.", "following"},
+              {"outside-sync", has<Reason::kOutsideSyncSet>, stand_back_outside_sync, "This node is not in the synchronous set, so it may lack acknowledged commits (S10).", "following"},
+              {"race", always, hand_over, "Compare this node with the other members.", "race"},
           },
   };
 }

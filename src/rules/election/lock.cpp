@@ -4,7 +4,7 @@
 
 namespace matriarch::rules {
 
-// A lost answer to the acquisition, or a guard that moved: look again, then try again.
+// After a lost response to the acquisition, or a guard that changed, the view is read again before the next attempt.
 constexpr model::Milliseconds kAcquireAgainAfter{300};
 
 bool asked_for_the_lock_already(const Situation& s) {
@@ -12,7 +12,8 @@ bool asked_for_the_lock_already(const Situation& s) {
          s.memory.candidacy.asked_on == cluster(s).revision;
 }
 
-// The versions of /sync and /failover that the decision was based on go along: if one moved, the race is judged again.
+// The request carries the revisions of /sync and /failover that the decision was based on. If one has changed, the
+// election is evaluated again.
 Plan acquire(const Situation& s, std::string says) {
   model::AcquireLease guards;
   if (sync_requested(s)) guards.sync_revision = cluster(s).sync.revision;
@@ -29,7 +30,7 @@ Plan acquire(const Situation& s, std::string says) {
 }
 
 Plan take_over_own_key(const Situation& s) {
-  Plan plan = acquire(s, "taking over the leader lock of an earlier run of this agent");
+  Plan plan = acquire(s, "taking over the leader lock from a previous run of this agent");
   plan.actions = {model::AcquireLease{.only_if_ours = true}};
   return plan;
 }

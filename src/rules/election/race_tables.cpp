@@ -24,9 +24,8 @@ using model::Milliseconds;
 bool pause_is_in_the_way(const Situation& s) { return pause_may_go_on(s) && !takes_over(s); }
 Plan await_primary_of_the_pause(const Situation& s) {
   const MemberName primary = primary_of_the_pause(s);
-  Plan plan = stand_back(s, fmt::format("not leading because {}, the primary of the pause, has not heard of its end", primary));
-  plan.warnings.push_back(fmt::format("{} led in the pause and has not heard that it is over: its PostgreSQL may still take writes. Start its agent, or connect it again; once its "
-                                      "PostgreSQL is known to be stopped, a failover makes another member lead", primary));
+  Plan plan = stand_back(s, fmt::format("not promoting because {}, the primary during the pause, has not seen that the pause has ended", primary));
+  plan.warnings.push_back(fmt::format("{} was the primary during the pause and has not seen that the pause has ended: its PostgreSQL may still accept writes. Start its agent, or restore its connection. Or make sure that its PostgreSQL is stopped, and then fail over to another member", primary));
   if (must_ask(s, {primary}, since_resumed(s))) {
     plan.needs.poll_peers = contest(s).all.asked;
     plan.needs.poll_peers.insert(primary);  // it may be known by name alone, and only its answer ends the asking
@@ -40,7 +39,7 @@ bool leader_was_lost_in_pause(const Situation& s) {
   return !paused(s) && !pause_may_go_on(s) && !s.memory.evidence.pause.primary_has_stopped && (lost_it_then || !primary_of_the_pause(s).empty());
 }
 Plan begin_after_pause(const Situation& s) {
-  return {.says = "the pause is over: asking the other members before the leader race", .wake_at = s.seen.now + Milliseconds(1),
+  return {.says = "the pause has ended: polling the other members before the election", .wake_at = s.seen.now + Milliseconds(1),
           .memory = remembering(s, [&](Memory& memory) {
             memory.evidence.pause.primary_has_stopped = true;
             std::get<model::Electing>(memory.role).since = s.seen.now;
@@ -51,7 +50,7 @@ bool position_is_old(const Situation& s) {
   return !s.seen.postgres.query_failed && s.seen.postgres.observed_at < s.memory.leaderless_since();
 }
 Plan measure(const Situation& s) {
-  Plan plan{.says = "measuring my wal position before the leader race", .needs = {.fresh_positions = true}, .wake_at = s.seen.now + Milliseconds(200)};
+  Plan plan{.says = "reading this node's WAL position before the election", .needs = {.fresh_positions = true}, .wake_at = s.seen.now + Milliseconds(200)};
   // The others are asked meanwhile.
   if (must_ask(s, contest(s).all.asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).all.asked;
   return plan;
@@ -59,7 +58,7 @@ Plan measure(const Situation& s) {
 
 bool server_is_mute(const Situation& s) { return s.seen.postgres.query_failed; }
 Plan stand_back_mute(const Situation& s) {
-  Plan plan = stand_back(s, kNotHealthiest, "PostgreSQL does not answer queries");
+  Plan plan = stand_back(s, kNotHealthiest, "PostgreSQL does not respond to queries");
   plan.needs.fresh_positions = true;
   return plan;
 }
@@ -68,17 +67,16 @@ bool switchover_after_pause(const Situation& s) { return !paused(s) && cluster(s
 
 bool went_back(const Situation& s) { return !position_is_old(s) && has<Reason::kWentBack>(s); }
 Plan stand_back_as_replaced(const Situation& s) {
-  Plan plan = stand_back(s, "not leading because " + *contest(s).obstacle(Reason::kWentBack));
-  plan.warnings.push_back(fmt::format("the data here reached {} and does not any more: it was brought back from an older copy, or its WAL is still being replayed. Confirmed commits may be "
-                                      "missing; a failover to {} makes it lead all the same, and loses them", contest(s).me.had, me(s)));
+  Plan plan = stand_back(s, "not promoting because " + *contest(s).obstacle(Reason::kWentBack));
+  plan.warnings.push_back(fmt::format("this node's data had reached {} and is now behind that position: it was restored from an older copy, or its WAL is still being replayed. Acknowledged commits may be missing. A manual failover to {} promotes it anyway, and loses them", contest(s).me.had, me(s)));
   plan.needs.fresh_positions = true;
   return plan;
 }
 
 template <Reason reason>
 Plan leave_it_to_operator(const Situation& s) {
-  Plan plan = stand_back(s, "not leading because " + *contest(s).obstacle(reason));
-  plan.warnings.push_back(fmt::format("{}. A failover to {} makes it lead all the same, and loses those commits", *contest(s).obstacle(reason), me(s)));
+  Plan plan = stand_back(s, "not promoting because " + *contest(s).obstacle(reason));
+  plan.warnings.push_back(fmt::format("{}. A manual failover to {} promotes it anyway, and loses those commits", *contest(s).obstacle(reason), me(s)));
   plan.needs.fresh_positions = s.seen.now >= s.seen.postgres.observed_at + kAskAgainAfter;
   return plan;
 }
@@ -92,7 +90,7 @@ Plan measure_again_for(const Situation& s) {
 
 bool members_must_be_asked(const Situation& s) { return must_ask(s, contest(s).all.asked, since_leaderless(s)); }
 Plan ask_members(const Situation& s) {
-  return {.says = "asking the other members before the leader race", .needs = {.poll_peers = contest(s).all.asked}, .wake_at = s.seen.now + kPatienceWithTheSilent};
+  return {.says = "polling the other members before the election", .needs = {.poll_peers = contest(s).all.asked}, .wake_at = s.seen.now + kPatienceWithTheSilent};
 }
 
 // Whoever it is: also a member that does not compete, such as one tagged nofailover.
@@ -122,7 +120,7 @@ bool cuts_are_outstanding(const Situation& s) {
 }
 Plan ask_for_cuts(const Situation& s) {
   const auto pause = std::clamp<Instant::duration>(time_without_leader(s) / 32, Milliseconds(5), kAskAgainAfter);
-  Plan plan{.says = "waiting for the other standbys to end their replication", .wake_at = s.seen.now + pause};
+  Plan plan{.says = "waiting for the other standbys to stop replication", .wake_at = s.seen.now + pause};
   if (s.seen.peers_complete && s.seen.now >= s.seen.peers_asked_at + pause)
     plan.needs.poll_peers = contest(s).all.asked;
   return plan;
@@ -144,16 +142,13 @@ Plan stand_back_for_witness(const Situation& s, const MemberName& witness, std::
 }
 bool is_older_copy(const Situation& s) { return witness_of_older_copy(contest(s).me, contest(s).all); }
 Plan stand_back_as_older_copy(const Situation& s) {
-  return stand_back_for_witness(s, witness_of_older_copy(contest(s).me, contest(s).all)->name, "not leading because the data here is an older copy",
-                                " has more WAL than this node, which led last: the data here is an older copy, or its promotion was cut short. "
-                                "If that member does not take over by itself, remove its nofailover tag, if any, and fail over to it; "
-                                "a failover to this node gives that WAL up");
+  return stand_back_for_witness(s, witness_of_older_copy(contest(s).me, contest(s).all)->name, "not promoting because this node's data is an older copy",
+                                " has more WAL than this node, which was the last primary: this node's data is an older copy, or its promotion was interrupted. If that member is not promoted automatically, remove its nofailover tag, if any, and fail over to it. A failover to this node discards that WAL");
 }
 bool failover_may_be_forgotten(const Situation& s) { return witness_of_forgotten_failover(contest(s).me, contest(s).all); }
 Plan stand_back_for_voters(const Situation& s) {
-  return stand_back_for_witness(s, witness_of_forgotten_failover(contest(s).me, contest(s).all)->name, "not leading because the store may have gone back to before a failover",
-                                " is on a timeline that the store does not know, and may have confirmed commits that this node lacks. Fail over to the member "
-                                "that has the most of that timeline; if it began with a promotion by hand, to " + me(s).text);
+  return stand_back_for_witness(s, witness_of_forgotten_failover(contest(s).me, contest(s).all)->name, "not promoting because the store may have been restored to a state before a failover",
+                                " is on a timeline that is unknown to the store, and may have acknowledged commits that this node lacks. Fail over to the member with the most WAL on that timeline or, if the timeline began with a manual promotion, to " + me(s).text);
 }
 
 std::optional<Instant> worth_waiting_until(const Situation& s) {
@@ -164,11 +159,11 @@ std::optional<Instant> worth_waiting_until(const Situation& s) {
 }
 bool answers_are_outstanding(const Situation& s) { return s.seen.now < worth_waiting_until(s); }
 Plan await_answers(const Situation& s) {
-  return {.says = "waiting for the other members' answers in the leader race", .wake_at = worth_waiting_until(s)};
+  return {.says = "waiting for the other members' answers in the election", .wake_at = worth_waiting_until(s)};
 }
 
 Plan take_lock(const Situation& s) {
-  Plan plan = acquire(s, "asking for the leader lock");
+  Plan plan = acquire(s, "requesting the leader lock");
   plan.memory->evidence.won_as_furthest_on.reset();
   if (may_lead_as_furthest(contest(s).me, contest(s).all)) plan.memory->evidence.won_as_furthest_on = cluster(s).sync.revision;
   return plan;
@@ -181,7 +176,7 @@ bool has_candidate(const Situation& s) { return !request(s).candidate.empty(); }
 bool i_am_the_candidate(const Situation& s) { return request(s).candidate == me(s); }
 
 bool switchover_outside_sync(const Situation& s) { return request(s).is_switchover() && contest(s).all.is_outside_set(me(s)); }
-Plan stand_back_outside_sync(const Situation& s) { return stand_back(s, kNotHealthiest, "a switchover goes only to a synchronous standby"); }
+Plan stand_back_outside_sync(const Situation& s) { return stand_back(s, kNotHealthiest, "only a synchronous standby can be the target of a switchover"); }
 
 bool candidate_without_watchdog(const Situation& s) { return i_am_the_candidate(s) && !paused(s) && has<Reason::kNoWatchdog>(s); }
 
@@ -193,7 +188,7 @@ bool candidate_lacks_wal(const Situation& s) {
 }
 Plan receive_the_rest(const Situation& s) {
   return {.says = kNotHealthiest, .needs = {.fresh_positions = true}, .wake_at = s.seen.now + Milliseconds(100),
-          .notes = {fmt::format("switchover: the last position of the old leader {} has not arrived here", cluster(s).status.optime)}};
+          .notes = {fmt::format("switchover: this node has not yet received WAL up to the old leader's last position {}", cluster(s).status.optime)}};
 }
 
 // Where any few of the standbys confirm, the published end of WAL proves nothing if the old leader died before it could give way. After a
@@ -203,7 +198,7 @@ bool candidate_lacks_votes(const Situation& s) {
 }
 bool candidate_must_ask(const Situation& s) { return candidate_lacks_votes(s) && must_ask(s, contest(s).all.asked, since_leaderless(s)); }
 bool candidate_awaits_votes(const Situation& s) { return candidate_lacks_votes(s) && !waited_long_for_the_candidate(s); }
-Plan stand_back_for_votes(const Situation& s) { return stand_back(s, kNotHealthiest, "not enough votes of the synchronous set"); }
+Plan stand_back_for_votes(const Situation& s) { return stand_back(s, kNotHealthiest, "not enough votes from the synchronous set"); }
 
 bool candidate_may_lead(const Situation& s) {
   return i_am_the_candidate(s) && (!request(s).is_switchover() || (contest(s).has_leaders_last_wal() && !candidate_lacks_votes(s)));
@@ -223,12 +218,12 @@ const model::PeerStatus* answer_of_candidate(const Situation& s) { return answer
 
 bool candidate_must_be_asked(const Situation& s) { return candidate_is_another_member(s) && must_ask(s, candidate_alone(s), since_leaderless(s)); }
 Plan ask_candidate(const Situation& s) {
-  return {.says = "asking the requested candidate", .needs = {.poll_peers = candidate_alone(s)}, .wake_at = s.seen.now + kPatienceWithReplicas};
+  return {.says = "polling the requested candidate", .needs = {.poll_peers = candidate_alone(s)}, .wake_at = s.seen.now + kPatienceWithReplicas};
 }
 bool candidate_is_silent(const Situation& s) {
   return candidate_is_another_member(s) && !answer_of_candidate(s) && s.seen.now < s.seen.peers_asked_at + kPatienceWithReplicas;
 }
-Plan await_candidate(const Situation& s) { return {.says = "asking the requested candidate", .wake_at = s.seen.peers_asked_at + kPatienceWithReplicas}; }
+Plan await_candidate(const Situation& s) { return {.says = "polling the requested candidate", .wake_at = s.seen.peers_asked_at + kPatienceWithReplicas}; }
 
 bool candidate_can_lead(const Situation& s) {
   return candidate_is_another_member(s) && is_eligible(s, request(s).candidate, answer_of_candidate(s)) &&
@@ -257,7 +252,7 @@ bool others_are_asked(const Situation& s) {
   return answer == Successors::Answer::kAsk || answer == Successors::Answer::kWait;
 }
 Plan ask_others(const Situation& s) {
-  return {.says = "asking whether somebody else can lead", .needs = {.poll_peers = successors(s, has_candidate(s)).ask}, .wake_at = s.seen.now + kPatienceWithReplicas};
+  return {.says = "checking whether another member can become the leader", .needs = {.poll_peers = successors(s, has_candidate(s)).ask}, .wake_at = s.seen.now + kPatienceWithReplicas};
 }
 
 }  // namespace
@@ -265,40 +260,40 @@ Plan ask_others(const Situation& s) {
 Table race_table() {
   return {
       .name = "race",
-      .about = "Every reason why this standby is not the one to lead; else it takes the lock.",
+      .about = "The election: every reason why this standby should not be promoted. If none applies, it acquires the lock.",
       .verdicts =
           {
               {"pause-may-go-on", pause_is_in_the_way, await_primary_of_the_pause,
-               "Whoever led in a pause has not heard of its end, or has not said so: it may still run as a primary (S13).", "following"},
+               "The member that was the primary during a pause is not known to have seen the pause end: it may still run as a primary (S13).", "following"},
               {"race-after-pause", leader_was_lost_in_pause, begin_after_pause,
-               "Its primary confirmed commits until the end of the pause: whatever was measured before is measured again (S6)."},
-              {"position-is-old", position_is_old, measure, "Our own position was measured before the leader had gone: measure it again."},
-              {"server-does-not-answer", server_is_mute, stand_back_mute, "PostgreSQL does not answer queries: others are healthier.", "following"},
+               "The primary acknowledged commits until the end of the pause: measure all WAL positions again (S6)."},
+              {"position-is-old", position_is_old, measure, "This node's WAL position was read before the leader disappeared: read it again."},
+              {"server-does-not-answer", server_is_mute, stand_back_mute, "PostgreSQL does not respond to queries: leave the lock to a healthier member.", "following"},
               {"data-went-back", went_back, stand_back_as_replaced,
-               "This member of the synchronous set has less than it had: older data was put in its place, or its WAL is still being replayed (S10).", "following"},
+               "This member of the synchronous set has less WAL than it had before: older data was restored, or its WAL is still being replayed (S10).", "following"},
               {"data-has-diverged", has<Reason::kDiverged>, leave_it_to_operator<Reason::kDiverged>,
-               "This node has WAL that the last leader had not, so it lacks all that leader's commits: only a failover that names it makes it lead (S10).", "following"},
+               "This node has diverged from the last leader, so it lacks that leader's commits: only a manual failover that names this node promotes it (S10).", "following"},
               {"tablespace-missing", has<Reason::kLacksTablespace>, leave_it_to_operator<Reason::kLacksTablespace>,
-               "A tablespace with tables is missing here, was away, or is an older copy: only a failover that names this node makes it lead (S10).", "following"},
-              {"lagging", has<Reason::kLagging>, measure_again_for<Reason::kLagging>, "More WAL is missing here than maximum_lag_on_failover allows (S10).", "following"},
-              {"timeline-unknown", has<Reason::kTimelineUnknown>, measure_again_for<Reason::kTimelineUnknown>, "check_timeline is on and our timeline is not known (S11).", "following"},
-              {"timeline-behind", has<Reason::kTimelineBehind>, stand_back_for<Reason::kTimelineBehind>, "check_timeline is on and our timeline is behind the cluster's (S11).", "following"},
-              {"ask-members", members_must_be_asked, ask_members, "Ask every member where it stands."},
-              {"primary-still-alive", primary_alive, stand_back_for_primary, "A member answers as a running primary (S13).", "following"},
-              {"leader-is-older-copy", is_older_copy, stand_back_as_older_copy, "This node led last and is not complete, and a member has more of its own WAL (S31).", "following"},
-              {"await-cuts", cuts_are_outstanding, ask_for_cuts, "A vote is needed of a standby that has not yet proven the end of its stream: ask again (S32).", "following"},
-              {"peer-ahead", has<Reason::kPeerAhead>, stand_back_for_peer<Reason::kPeerAhead>, "A member that may lead has more WAL than we have.", "following"},
+               "A tablespace that contains tables is missing here, was temporarily missing, or is an older copy: only a manual failover that names this node promotes it (S10).", "following"},
+              {"lagging", has<Reason::kLagging>, measure_again_for<Reason::kLagging>, "This node's replication lag exceeds maximum_lag_on_failover (S10).", "following"},
+              {"timeline-unknown", has<Reason::kTimelineUnknown>, measure_again_for<Reason::kTimelineUnknown>, "check_timeline is on, and this node's timeline is unknown (S11).", "following"},
+              {"timeline-behind", has<Reason::kTimelineBehind>, stand_back_for<Reason::kTimelineBehind>, "check_timeline is on, and this node's timeline is behind the cluster's (S11).", "following"},
+              {"ask-members", members_must_be_asked, ask_members, "Poll every member for its WAL position."},
+              {"primary-still-alive", primary_alive, stand_back_for_primary, "A member reports that it is running as a primary (S13).", "following"},
+              {"leader-is-older-copy", is_older_copy, stand_back_as_older_copy, "This node was the last primary and is not complete, and another member has more of the WAL that this node wrote (S31).", "following"},
+              {"await-cuts", cuts_are_outstanding, ask_for_cuts, "A standby whose vote is needed has not yet confirmed that it stopped replication: poll it again (S32).", "following"},
+              {"peer-ahead", has<Reason::kPeerAhead>, stand_back_for_peer<Reason::kPeerAhead>, "Another candidate has more WAL than this node.", "following"},
               {"peer-preferred", has<Reason::kPeerPreferred>, stand_back_for<Reason::kPeerPreferred>, "A member with the same WAL is in the former primary's site, or has a higher failover_priority.", "following"},
               {"peer-has-slots", has<Reason::kPeerHasSlots>, stand_back_for<Reason::kPeerHasSlots>,
-               "A member with the same WAL has permanent logical slots that are missing here: it gets half a second to take the lock.", "following"},
-              {"await-members", answers_are_outstanding, await_answers, "An answer that could change the outcome is still awaited, briefly."},
-              {"take-over", takes_over, hand_over, "Nobody is ahead, but the old primary's lease has not ended it.", "take-over"},
-              {"votes-missing", has<Reason::kVotesMissing>, stand_back_for<Reason::kVotesMissing>, "Too few of the synchronous set prove that nothing confirmed is missing here (S6).", "following"},
+               "A member with the same WAL has permanent logical slots that this node lacks: give it half a second to acquire the lock.", "following"},
+              {"await-members", answers_are_outstanding, await_answers, "Wait briefly for an answer that could change the outcome."},
+              {"take-over", takes_over, hand_over, "No member is ahead of this node, but the old primary has not been stopped by the expiry of its lease.", "take-over"},
+              {"votes-missing", has<Reason::kVotesMissing>, stand_back_for<Reason::kVotesMissing>, "Too few members of the synchronous set confirm that this node has every acknowledged commit (S6).", "following"},
               {"failover-may-be-forgotten", failover_may_be_forgotten, stand_back_for_voters,
-               "This node led last by the record, or is newer than the store. A member has as much WAL on a timeline that was never claimed, and a synchronous standby has not shown that it stayed (S10).", "following"},
-              {"await-every-member", has<Reason::kMembersSilent>, await_every_member, "Too few servers are complete: wait up to 15 s for every member that may have more (S31).", "following"},
-              {"not-the-furthest", has<Reason::kNotFurthest>, stand_back_for_peer<Reason::kNotFurthest>, "Too few servers are complete, and a member has more WAL: that one leads (S31).", "following"},
-              {"take-lock", always, take_lock, "Nobody is ahead: take the lock. With equals the first to write it leads."},
+               "The store names this node as the last leader, or is older than this node's data. Another member has as much WAL on a timeline that was never reserved, and a synchronous standby has not shown that it stayed on the old timeline (S10).", "following"},
+              {"await-every-member", has<Reason::kMembersSilent>, await_every_member, "Too few servers are complete: wait up to 15 s for every member that may have more WAL (S31).", "following"},
+              {"not-the-furthest", has<Reason::kNotFurthest>, stand_back_for_peer<Reason::kNotFurthest>, "Too few servers are complete, and another member has more WAL: leave the lock to that member (S31).", "following"},
+              {"take-lock", always, take_lock, "No member is ahead of this node: acquire the lock. Among equal candidates, the first to write the leader key wins."},
           },
   };
 }
@@ -306,31 +301,31 @@ Table race_table() {
 Table requested_race_table() {
   return {
       .name = "requested-race",
-      .about = "Nobody leads and an operator asked for a switchover or failover.",
+      .about = "There is no leader, and an operator requested a switchover or failover.",
       .verdicts =
           {
               {"older-data-than-asked-for", went_back, stand_back_as_replaced,
-               "This member of the synchronous set has less than it had, and no failover names it (S10).", "following"},
-              {"switchover-outside-sync", switchover_outside_sync, stand_back_outside_sync, "A switchover keeps within the synchronous set (S10).", "following"},
+               "This member of the synchronous set has less WAL than it had before, and no failover request names it (S10).", "following"},
+              {"switchover-outside-sync", switchover_outside_sync, stand_back_outside_sync, "This node is not in the synchronous set, so it cannot be the target of a switchover (S10).", "following"},
               {"switchover-after-pause", switchover_after_pause, await_primary_of_the_pause,
-               "Who was to give way led in a pause and has not heard of its end: it may still run as a primary (S13).", "following"},
+               "The old leader of the switchover was the primary during a pause, and has not seen the pause end: it may still run as a primary (S13).", "following"},
               {"request-after-pause", leader_was_lost_in_pause, begin_after_pause,
-               "Its primary confirmed commits until the end of the pause: whatever was measured before is measured again (S6)."},
-              {"candidate-without-watchdog", candidate_without_watchdog, stand_back_for<Reason::kNoWatchdog>, "The requested candidate's watchdog is required and unusable.", "following"},
-              {"candidate-lacks-wal", candidate_lacks_wal, receive_the_rest, "The old leader's last WAL has not arrived at the requested candidate yet.", "following"},
-              {"candidate-asks-members", candidate_must_ask, ask_members, "The requested candidate's own vote is not enough: ask the members whether it has everything (S6)."},
-              {"candidate-lacks-votes", candidate_awaits_votes, stand_back_for_votes, "Too few of them have proven that, yet (S6).", "following"},
-              {"candidate-takes-lock", candidate_may_lead, take_lock, "This node was asked for: it takes the lock."},
-              {"request-in-pause", paused, leave_it_in_pause, "In pause only the requested candidate takes the lock.", "following"},
-              {"request-outside-sync", outside_sync_for_request, stand_back_for<Reason::kOutsideSyncSet>, "Not in the synchronous set: confirmed commits may be missing here.", "following"},
-              {"ask-candidate", candidate_must_be_asked, ask_candidate, "Ask the requested candidate whether it can lead."},
+               "The primary acknowledged commits until the end of the pause: measure all WAL positions again (S6)."},
+              {"candidate-without-watchdog", candidate_without_watchdog, stand_back_for<Reason::kNoWatchdog>, "This node is the requested candidate, but its watchdog is required and unusable.", "following"},
+              {"candidate-lacks-wal", candidate_lacks_wal, receive_the_rest, "This node is the requested candidate, but has not yet received the old leader's last WAL.", "following"},
+              {"candidate-asks-members", candidate_must_ask, ask_members, "This node is the requested candidate, but its own vote is not enough: poll the members to confirm that it has all WAL (S6)."},
+              {"candidate-lacks-votes", candidate_awaits_votes, stand_back_for_votes, "Too few members have confirmed so far that the requested candidate has all WAL (S6).", "following"},
+              {"candidate-takes-lock", candidate_may_lead, take_lock, "This node is the requested candidate: acquire the lock."},
+              {"request-in-pause", paused, leave_it_in_pause, "While the cluster is paused, only the requested candidate acquires the lock.", "following"},
+              {"request-outside-sync", outside_sync_for_request, stand_back_for<Reason::kOutsideSyncSet>, "This node is not in the synchronous set, so it may lack acknowledged commits.", "following"},
+              {"ask-candidate", candidate_must_be_asked, ask_candidate, "Ask the requested candidate whether it can be promoted."},
               {"await-candidate", candidate_is_silent, await_candidate, "Wait briefly for the requested candidate's answer."},
-              {"leave-it-to-candidate", candidate_can_lead, leave_it_to_candidate, "The requested candidate can lead: leave it the lock, for a ttl at most.", "following"},
-              {"successor-serves", successor_serves, stand_back_for_primary, "This node gave way and a member answers as a running primary (S13).", "following"},
-              {"others-could-lead", somebody_else_could, leave_it_to_others, "This node gave way and somebody else can lead.", "following"},
-              {"ask-the-others", others_are_asked, ask_others, "This node gave way: ask whether anybody else can lead before taking it back."},
-              {"take-it-back", may_take_it_back, take_lock, "This node gave way and nobody else can lead: take the lock back."},
-              {"requested-race-open", always, hand_over, "The request names nobody who can lead: the members compare.", "race"},
+              {"leave-it-to-candidate", candidate_can_lead, leave_it_to_candidate, "The requested candidate can be promoted: leave the lock to it, for at most a ttl.", "following"},
+              {"successor-serves", successor_serves, stand_back_for_primary, "This node has stepped down, and another member reports that it is running as a primary (S13).", "following"},
+              {"others-could-lead", somebody_else_could, leave_it_to_others, "This node has stepped down, and another member can be promoted.", "following"},
+              {"ask-the-others", others_are_asked, ask_others, "This node has stepped down: before acquiring the lock again, check whether another member can be promoted."},
+              {"take-it-back", may_take_it_back, take_lock, "This node has stepped down, and no other member can be promoted: acquire the lock again."},
+              {"requested-race-open", always, hand_over, "The request names no member that can be promoted: hold a normal election.", "race"},
           },
   };
 }

@@ -21,16 +21,16 @@ succession::Obstacle refusal_of(const Situation& s, const MemberName& name, cons
                              {.cluster = cluster(s), .settings = s.seen.dynamic(), .borne = borne});
 }
 
-// Whether an answer is too old to refuse a member by. It is if it came before the operator's request, who may have
-// mended the member in between; or before the position was published that it is held against. After a switchover whole
-// WAL files lie between the two.
+// Whether an answer is too old to justify refusing a member. That is so if it predates the operator's request, since
+// the operator may have fixed the member in between. It is also so if it predates the published position that it is
+// compared with: after a switchover, whole WAL files lie between the two.
 bool is_overtaken(const Situation& s, const PeerStatus& answer) {
   constexpr model::Milliseconds kJustNow{100};
   if (answer.asked_at < as_leader(s).request_seen_at) return true;
   return answer.asked_at < s.memory.rhythm.status_written_at && s.seen.now > answer.asked_at + kJustNow;
 }
 
-// One that is scheduled for later says nothing about who may lead now.
+// A request that is scheduled for later has no bearing on who may be promoted now.
 const model::FailoverKey* request_in_force(const Situation& s) {
   const auto& request = cluster(s).failover;
   return request && request_is_in_force(s) ? &*request : nullptr;

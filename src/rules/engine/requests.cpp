@@ -11,8 +11,8 @@ namespace {
 using model::OperatorWish;
 using Kind = OperatorWish::Kind;
 
-// /sync names another leader than the one who was to give way. That one may have confirmed commits, though it could not
-// clear the request any more.
+// /sync names a leader other than the one that was to step down. The new leader may have acknowledged commits, although
+// it did not get to clear the request.
 bool was_answered_already(const Situation& s) {
   const auto& request = cluster(s).failover;
   return unlocked(s) && request->is_switchover() && sync_active(s) && cluster(s).sync.leader != request->leader;
@@ -29,8 +29,8 @@ bool request_is_in_force(const Situation& s) {
   if (!request || request->schedule_unreadable || was_answered_already(s)) return false;
   if (!request->scheduled_at) return true;
   const Schedule schedule = judge_schedule(s, *request->scheduled_at);
-  // A serving leader drops a schedule that was missed. For the others what was due stays due: it may take a leader long
-  // to stop.
+  // A serving leader drops a schedule that was missed. For the other members a request that was due stays due, since a
+  // leader may take long to stop.
   const bool serves = has_lock(s) && s.seen.postgres.is_primary;
   return schedule == Schedule::kDue || (schedule == Schedule::kStale && !serves);
 }

@@ -26,7 +26,7 @@ bool could_stream(const Situation& s) {
   return follows(s) && upstream && !upstream->host.empty();
 }
 
-// Stores `stream` in the memory, and reconnects if `is_reason` holds and there is somebody to connect to.
+// Stores `stream` in the memory, and reconnects if `is_reason` holds and there is an upstream to connect to.
 Plan note(const Situation& s, model::Stream stream, bool is_reason) {
   Plan plan;
   if (is_reason && could_stream(s)) {
@@ -58,7 +58,7 @@ Plan note_upstream(const Situation& s) {
 bool stream_came_or_went(const Situation& s) {
   return streams(s) != s.memory.standby.stream.is_up;
 }
-// A receiver that is turned away calls itself streaming for a moment, at every attempt.
+// A WAL receiver that is rejected reports "streaming" for a moment at every attempt.
 Plan note_stream(const Situation& s) {
   constexpr Milliseconds kLasted{1'000};
   model::Stream stream = s.memory.standby.stream;
@@ -68,7 +68,7 @@ Plan note_stream(const Situation& s) {
   return note(s, stream, was_lost);
 }
 
-// The pauses double, so that an archive that is only slow gets its file through in the end.
+// The pauses double, so that an archive that is merely slow eventually delivers its file.
 bool gets_no_wal(const Situation& s) {
   constexpr model::Instant::duration kFirstPause = Milliseconds(30'000), kLongestPause = Milliseconds(600'000);
   const auto& node = s.seen.postgres;
@@ -95,7 +95,7 @@ bool has_all_confirmed_wal(const Situation& s) {
 
 model::ArchiveReading archive_reading(const Situation& s) {
   const auto& node = s.seen.postgres;
-  // No client of this cluster waits yet, and the other one's last commits may be nowhere else.
+  // No client of this cluster is waiting yet, and the other cluster's last commits may exist only in the archive.
   if (node.role == model::PostgresRole::kStandbyLeader) return {.patience = kPatienceWithOnlySource};
   const auto& takeover = as_leader(s).takeover;
   const bool wrote_it_all = node.may_have_own_wal && (!takeover || takeover->from == me(s));
@@ -107,12 +107,13 @@ model::ArchiveReading archive_reading(const Situation& s) {
 std::vector<Rule> reconnecting_duties() {
   return {
       {"upstream-changed-state", upstream_moved, note_upstream,
-       "The upstream stops, starts or was promoted: try it at once, without asking the archive first."},
+       "The upstream server stopped, started or was promoted: reconnect at once, without trying the archive first."},
       {"stream-came-or-went", stream_came_or_went, note_stream,
-       "This standby began or ceased to stream. If it ceased: try again at once, without asking the archive first."},
+       "This standby started or stopped streaming. If it stopped, reconnect at once, without trying the archive "
+       "first."},
       {"no-wal-comes", gets_no_wal, reconnect_again,
-       "No WAL has come for 30 s, and restore_command may hang: end it and try the upstream; then less and less "
-       "often."},
+       "No WAL has arrived for 30 s, and restore_command may be hanging: terminate it and try the upstream server. "
+       "Repeat at growing intervals."},
   };
 }
 

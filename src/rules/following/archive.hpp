@@ -1,5 +1,5 @@
-// When a standby goes past its archive. PostgreSQL asks restore_command before every attempt to stream and several
-// times in a promotion, and waits for it without a limit.
+// When a standby skips its archive. PostgreSQL runs restore_command before every attempt to stream and several times in
+// a promotion, and waits for it without a timeout.
 #pragma once
 
 #include <vector>
@@ -8,9 +8,10 @@
 
 namespace matriarch::rules {
 
-// Whether everything that was confirmed is here. For the view in which the lock was won: the winner rewrites /sync.
+// Whether this node has every acknowledged commit. Call this on the view in which the lock was won, since the winner
+// rewrites /sync.
 bool has_all_confirmed_wal(const Situation& s);
-// For the promotion of this node.
+// How the promotion of this node reads the archive.
 model::ArchiveReading archive_reading(const Situation& s);
 
 std::vector<Rule> reconnecting_duties();

@@ -28,17 +28,17 @@ bool leads_for_ever(const Situation& s) {
   return leader && leader->session == 0 && !leader->revision.absent();
 }
 Plan warn_of_eternal_leader(const Situation& s) {
-  return {.notes = {fmt::format("the leader key names {} under no lease, so it never expires: delete it unless that node leads", leader_name(s))}};
+  return {.notes = {fmt::format("the leader key names {} but has no lease, so it never expires: delete the key unless that node is the leader", leader_name(s))}};
 }
 
 bool view_is_older_than_my_lease(const Situation& s) { return view_predates_lease(s); }
 Plan read_again(const Situation&) {
-  return {.says = "obtained the leader lock, reading the store again", .keep_lease = true, .needs = {.linearizable_view = true}};
+  return {.says = "acquired the leader lock; reading the store again", .keep_lease = true, .needs = {.linearizable_view = true}};
 }
 
 bool stray_primary_of_standby_cluster(const Situation& s) { return !paused(s) && in_standby_cluster(s) && may_write(s); }
 Plan demote_stray(const Situation&) {
-  return {.actions = {model::FencePostgres{"a primary in a standby cluster that does not hold the lock"}}, .says = "cannot be a real primary in a standby cluster"};
+  return {.actions = {model::FencePostgres{"this node runs as a primary in a standby cluster, without the lock"}}, .says = "cannot be a real primary in a standby cluster"};
 }
 
 bool primary_without_lock(const Situation& s) { return !paused(s) && may_write(s); }
@@ -51,7 +51,7 @@ bool wishes_wait(const Situation& s) { return wish_needs_the_server(s); }
 
 Plan follow(const Situation& s) {
   if (const auto& suspicion = s.memory.suspicion; suspicion.since && suspicion.command_run_at >= suspicion.since) {
-    return {.says = fmt::format("{} is silent: waiting for fence_command to succeed (`events` shows a failure), or for the lease to end", leader_name(s))};
+    return {.says = fmt::format("{} is unreachable: waiting for fence_command to succeed (`events` shows failures), or for the lease to expire", leader_name(s))};
   }
   const char* whom = in_standby_cluster(s) ? "a standby leader" : "a leader";
   return {.says = fmt::format("no action. I am ({}), a secondary, and following {} ({})", me(s), whom, leader_name(s)), .is_calm = true};
@@ -199,8 +199,8 @@ bool cannot_go_on(const Situation& s) {
          node.replication_state != model::ReplicationState::kStreaming && is_same_as_leader(s) && is_my_turn_to_be_copied(s);
 }
 Plan copy_anew(const Situation& s) {
-  if (copies_remote(s)) return copy_of_remote(s, "a new copy, because the other site lacks the WAL that comes next here");
-  const std::string name = fmt::format("a new copy, because {} lacks the WAL that comes next here", leader_name(s));
+  if (copies_remote(s)) return copy_of_remote(s, "reinitializing because the other site lacks the WAL that this node needs next");
+  const std::string name = fmt::format("reinitializing because {} lacks the WAL that this node needs next", leader_name(s));
   return {.actions = {model::StartTask{{.kind = TaskKind::kReinitialize, .name = name, .source = clone_source(s)->name, .role = PostgresRole::kReplica}}}, .says = name};
 }
 
@@ -223,7 +223,7 @@ bool clings_to_an_abandoned_timeline(const Situation& s) {
 Plan restart_to_stream(const Situation& s) {
   Memory memory = with_comparison_wanted(s);
   memory.standby.restarted_to_stream_from = s.memory.comparison.with;
-  const std::string name = fmt::format("restarting, because the server does not find its way to timeline {}", reference(s)->timeline);
+  const std::string name = fmt::format("restarting because the server does not switch to timeline {}", reference(s)->timeline);
   return {.actions = {model::StartTask{{.kind = TaskKind::kFollow, .name = name, .upstream = wanted_upstream(s), .role = role_here(s)}}},
           .keep_lease = holds_lease(s),
           .memory = std::move(memory)};
@@ -237,11 +237,11 @@ bool cannot_follow(const Situation& s) {
 }
 Plan name_the_way_out(const Situation& s) {
   return {
-      .says = fmt::format("this node has diverged from {} and cannot follow: it needs a new copy (matriarch reinit){}",
+      .says = fmt::format("this node has diverged from {} and cannot follow it: reinitialize it with `matriarch reinit`{}",
                           reference(s)->name(),
                           s.seen.settings->postgresql.use_pg_rewind || s.memory.comparison.only_a_copy_helps
                               ? ""
-                              : ", or postgresql.use_pg_rewind"),
+                              : ", or turn on postgresql.use_pg_rewind"),
       .keep_lease = holds_lease(s)};
 }
 
@@ -255,13 +255,13 @@ Table follower_table() {
   return {
       .name = "follower",
       .about = "Another node holds the leader lock.",
-      .duties = {{"leader-without-lease", leads_for_ever, warn_of_eternal_leader, "The leader key would stay for ever: say so."}},
+      .duties = {{"leader-without-lease", leads_for_ever, warn_of_eternal_leader, "The leader key has no lease, and would never expire: report that."}},
       .verdicts =
           {
-              {"view-older-than-lease", view_is_older_than_my_lease, read_again, "We obtained the lock after this view was read: read the store again."},
-              {"stray-primary-in-standby-cluster", stray_primary_of_standby_cluster, demote_stray, "A primary in a standby cluster without the lock is killed (S15)."},
-              {"primary-without-lock", primary_without_lock, demote_at_once, "Another node leads: this primary is killed at once (S15)."},
-              {"follower-wishes", wishes_wait, hand_over, "An operator asked for something that needs the server.", "wishes"},
+              {"view-older-than-lease", view_is_older_than_my_lease, read_again, "This node acquired the lock after this view was read: read the store again."},
+              {"stray-primary-in-standby-cluster", stray_primary_of_standby_cluster, demote_stray, "This node runs as a primary in a standby cluster, without the lock: kill it (S15)."},
+              {"primary-without-lock", primary_without_lock, demote_at_once, "Another node is the leader: kill this primary at once (S15)."},
+              {"follower-wishes", wishes_wait, hand_over, "An operator requested an action on this server.", "wishes"},
               {"follow", always, follow, "Follow the leader.", "following"},
           },
   };
@@ -269,29 +269,28 @@ Table follower_table() {
 
 Table following_table() {
   std::vector<Rule> duties = comparison_duties_when_running();
-  duties.push_back({"resume-replay", replay_was_paused, resume_replay, "The server paused replay because of a parameter: resume it, it stops if it must."});
-  duties.push_back({"standby-role", role_changed, set_role, "The standby's role is not what its place in the cluster says: set it."});
+  duties.push_back({"resume-replay", replay_was_paused, resume_replay, "The server paused replay because a parameter is too low: resume replay. The server shuts down if it cannot continue."});
+  duties.push_back({"standby-role", role_changed, set_role, "This standby's role does not match its place in the cluster: correct the role."});
   Table table{
       .name = "following",
-      .about = "A standby keeps to the right upstream.",
+      .about = "These rules keep a standby connected to the right upstream server.",
       .duties = std::move(duties),
       .verdicts =
           {
-              {"as-it-is-in-pause", stays_as_it_is_in_pause, change_nothing, "In pause a primary goes on, and a standby without anybody to follow too."},
-              {"repair-first", repair, hand_over, "This standby diverged from the leader: repair it.", "repair"},
-              {"standby-leader-without-address", standby_leader_has_no_address, keep_old_upstream, "The standby leader's address is not known: keep the old upstream."},
+              {"as-it-is-in-pause", stays_as_it_is_in_pause, change_nothing, "The cluster is paused: leave a primary as it is, and also a standby that has no server to follow."},
+              {"repair-first", repair, hand_over, "This standby has diverged from the leader: repair it.", "repair"},
+              {"standby-leader-without-address", standby_leader_has_no_address, keep_old_upstream, "The standby leader's address is unknown: keep the old upstream server."},
               {"compare-before-following", must_compare_first, await_comparison,
-               "This node may have WAL that the leader lacks: compare first, for what it receives would overwrite the difference (S18)."},
-              {"change-upstream-by-restart", upstream_changed_needs_restart, restart_to_follow, "Another upstream, and this server version needs a restart for it."},
-              {"change-upstream", upstream_changed_needs_reload, reload_to_follow, "Another upstream: a reload is enough."},
+               "This node may have WAL that the leader lacks: compare timelines first, because received WAL would overwrite the difference (S18)."},
+              {"change-upstream-by-restart", upstream_changed_needs_restart, restart_to_follow, "The upstream server has changed, and this PostgreSQL version needs a restart for that: restart."},
+              {"change-upstream", upstream_changed_needs_reload, reload_to_follow, "The upstream server has changed: reload the configuration."},
               {"abandoned-timeline", clings_to_an_abandoned_timeline, restart_to_stream,
-               "This standby has nothing that the leader lacks, but its server waits for a timeline that was abandoned: restart it, once for each leader."},
+               "This standby has not diverged, but its server waits for an abandoned timeline: restart it, once per leader."},
               {"upstream-lacks-wal", cannot_go_on, copy_anew,
-               "The leader does not have the WAL that comes next here, and remove_data_directory_on_diverged_timelines "
-               "allows a new copy: make it, one member after the other."},
+               "The leader lacks the WAL that this standby needs next, and remove_data_directory_on_diverged_timelines is on: reinitialize the standby, one member at a time."},
               {"diverged-for-good", cannot_follow, name_the_way_out,
-               "This standby diverged, and may neither be rewound nor copied anew by itself: tell the operator."},
-              {"keep-following", always, keep_following, "The upstream is right."},
+               "This standby has diverged, and may be neither rewound nor reinitialized automatically: tell the operator."},
+              {"keep-following", always, keep_following, "This standby follows the right upstream server."},
           },
   };
   const auto copying = slot_copying_rows();

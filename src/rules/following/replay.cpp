@@ -21,7 +21,8 @@ bool is_on_timeline_of_primary(const Situation& s, model::Timeline timeline) {
   const model::Member* leader = cluster(s).leader_member();
   return leader != nullptr && leader->role == "primary" && timeline >= leader->timeline;
 }
-// Only a replay that has run out of WAL starts a receiver, or ends one that waits for a lost host.
+// PostgreSQL starts a WAL receiver, or ends one that waits for an unreachable host, only when replay has run out of
+// WAL.
 bool replay_keeps_from_streaming(const Situation& s) {
   const auto& node = s.seen.postgres;
   const bool streams = node.replication_state == model::ReplicationState::kStreaming &&
@@ -41,7 +42,7 @@ Plan free_for_promotion(const Situation& s) {
   return free_replay(s, "this member is being promoted");
 }
 
-// In a quorum and in strict mode the first commits of the next primary wait for the present synchronous standbys.
+// In quorum mode and in strict mode, the first commits of the next primary wait for the current synchronous standbys.
 bool has_part_in_request(const Situation& s) {
   const auto& request = cluster(s).failover;
   if (!request || !serves_readers(s) || has_lock(s) || holds_lease(s) || !s.seen.store.reachable) return false;
@@ -71,7 +72,7 @@ bool commits_need_my_stream(const Situation& s) {
          !synchronous_standby_streams(s);
 }
 Plan free_for_commits(const Situation& s) {
-  return free_replay(s, "this member has to stream again to confirm commits");
+  return free_replay(s, "this member has to resume streaming, so that commits can be acknowledged");
 }
 
 // This standby fetches the WAL that it lacks only after it has replayed its own (leading/faster_standby).
@@ -93,15 +94,16 @@ Plan free_for_slow_winner(const Situation& s) {
 std::vector<Rule> replay_duties() {
   return {
       {"free-replay-for-commits", commits_need_my_stream, free_for_commits,
-       "Commits need this standby, which streams again only when it has replayed what it has: end the sessions that "
-       "hold that up."},
+       "Commits need this standby, which resumes streaming only after it has replayed its WAL: terminate the sessions "
+       "that block replay."},
       {"free-replay-for-request", has_part_in_request, free_for_request,
-       "An operator's switchover or failover needs this standby: once it is due, end the sessions that hold up "
-       "replay."},
+       "A requested switchover or failover needs this standby: once the request is due, terminate the sessions that "
+       "block replay."},
       {"free-replay-for-slow-winner", slow_winner_may_yield_to_me, free_for_slow_winner,
-       "The winner of the election replays slowly, and may yield to this standby: end the sessions that block replay."},
+       "The winner of the election replays slowly, and may yield to this standby: terminate the sessions that block "
+       "replay."},
       {"free-replay-for-promotion", is_to_be_promoted, free_for_promotion,
-       "This standby is being promoted: end the sessions that hold up replay."},
+       "This standby is being promoted: terminate the sessions that block replay."},
   };
 }
 

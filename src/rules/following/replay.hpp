@@ -1,4 +1,4 @@
-// When a standby's replay goes before its readers. At all other times max_standby_streaming_delay decides.
+// When a standby's replay takes priority over its readers. At all other times max_standby_streaming_delay decides.
 #pragma once
 
 #include <vector>

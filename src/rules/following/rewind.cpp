@@ -107,9 +107,9 @@ Plan take_comparison(const Situation& s) {
               memory.comparison.only_a_copy_helps = only_a_copy_helps;
               memory.comparison.with = identity_of(*reference(s));
             })};
-  if (diverged) plan.notes.push_back(fmt::format("this node diverged from {}: {}", reference(s)->name(), report(s)->says));
+  if (diverged) plan.notes.push_back(fmt::format("this node has diverged from {}: {}", reference(s)->name(), report(s)->says));
   if (only_a_copy_helps && !s.seen.settings->postgresql.remove_data_directory_on_diverged_timelines) {
-    plan.notes.push_back("pg_rewind cannot repair that: this node does not stream until its data is built anew (matriarch reinit)");
+    plan.notes.push_back("pg_rewind cannot repair this divergence: this node will not stream until it is reinitialized (matriarch reinit)");
   }
   return plan;
 }
@@ -216,7 +216,7 @@ Plan wait_for_checkpoint(const Situation& s) {
 
 bool repair_failed_lately(const Situation& s) { return !may_try_again(s); }
 Plan wait_before_repair(const Situation& s) {
-  return {.says = "waiting before another attempt to rewind", .wake_at = s.memory.starts.retry_at};
+  return {.says = "waiting before retrying pg_rewind", .wake_at = s.memory.starts.retry_at};
 }
 
 bool can_rewind(const Situation& s) { return needs_repair(s) && rewind_is_possible(s); }
@@ -273,45 +273,45 @@ Plan drop_verdict(const Situation& s) {
 std::vector<Rule> comparison_duties_when_down() {
   return {
       {"another-leader-before-start", was_compared_with_another_leader, drop_verdict,
-       "Another node leads than the one this stopped node was compared with: the comparison is due again."},
+       "The leader has changed since this stopped node was compared with it: compare timelines again."},
       {"compare-before-start", must_compare_stopped_data, ask_for_comparison,
-       "It is not known whether this stopped node diverged from the leader: compare timelines."},
+       "It is unknown whether this stopped node has diverged from the leader: compare timelines."},
       {"comparison-before-start-arrived", comparison_arrived, take_comparison,
-       "The comparison with the leader has arrived: remember whether this node diverged."},
+       "The comparison with the leader has finished: record whether this node has diverged."},
   };
 }
 
 std::vector<Rule> comparison_duties_when_running() {
   return {
       {"diverged-from-another", diverged_from_another_leader, drop_verdict,
-       "Another node leads than the one this standby diverged from, or on another timeline: the comparison is due again."},
+       "The leader, or its timeline, has changed since this standby was found to have diverged: compare timelines again."},
       {"leader-on-newer-timeline", leader_is_on_a_newer_timeline, compare_again,
-       "The leader is on a newer timeline than this standby: the comparison of timelines is due again."},
+       "The leader is on a newer timeline than this standby: compare timelines again."},
       {"does-not-stream", does_not_stream, compare_again,
-       "This standby does not stream although it should: perhaps its data went another way than the leader's."},
+       "This standby should be streaming but is not, perhaps because it has diverged from the leader: compare timelines."},
       {"may-have-own-wal", may_differ_unnoticed, compare_again,
-       "This standby was a primary, or is a new copy, and was not compared with this leader yet: the comparison is due."},
+       "This standby was a primary or comes from a new base backup, and has not been compared with this leader yet: compare timelines."},
       {"compare", must_ask_for_comparison, ask_for_comparison,
-       "It is not known whether this standby diverged from the leader: compare timelines."},
+       "It is unknown whether this standby has diverged from the leader: compare timelines."},
       {"comparison-arrived", comparison_arrived, take_comparison,
-       "The comparison with the leader has arrived: remember whether this standby diverged."},
-      {"streams-again", streams_again, forget_own_wal, "It streams from the leader, and has nothing that the leader has not: it has its votes again."},
+       "The comparison with the leader has finished: record whether this standby has diverged."},
+      {"streams-again", streams_again, forget_own_wal, "This standby streams from the leader and has not diverged: its vote counts again."},
   };
 }
 
 Table repair_table() {
   return {
       .name = "repair",
-      .about = "This node has WAL that the leader does not have: it cannot follow as it is.",
+      .about = "This node has WAL that the leader lacks, and must be repaired before it can follow.",
       .verdicts =
           {
               {"recover-before-rewind", must_recover_before_rewind, single_user_recovery,
-               "The node did not stop by itself: bring its files to a consistent state first."},
+               "The server was not shut down cleanly: run crash recovery first."},
               {"leader-not-ready-for-rewind", leader_has_not_checkpointed, wait_for_checkpoint,
                "The new primary has not finished its first checkpoint: pg_rewind would be misled by its control file."},
-              {"repair-failed-lately", repair_failed_lately, wait_before_repair, "The last attempt failed: wait a little longer each time."},
-              {"rewind", can_rewind, start_rewind, "pg_rewind can repair it: run it against the leader."},
-              {"replace-diverged-data", always, start_replacement, "pg_rewind cannot be used and replacing the data is allowed: copy the leader."},
+              {"repair-failed-lately", repair_failed_lately, wait_before_repair, "The last attempt failed: wait before the next, a little longer each time."},
+              {"rewind", can_rewind, start_rewind, "pg_rewind can repair this node: run it against the leader."},
+              {"replace-diverged-data", always, start_replacement, "pg_rewind cannot be used, and replacing the data is allowed: reinitialize from the leader."},
           },
   };
 }

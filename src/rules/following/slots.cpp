@@ -16,18 +16,19 @@ using model::TaskKind;
 
 namespace {
 
-// What failed once, as for a login that the primary refuses, is rarely better a moment later.
+// A copy that has failed, as when the primary refuses the login, rarely succeeds a moment later.
 constexpr Milliseconds kAfterFailure{60'000};
-// Within this time every standby has seen who else waits for a turn.
+// Within this time every standby has seen which others are waiting for a turn.
 constexpr Milliseconds kOthersKnowWithin{500};
-// A new copy that has not got its slots by then serves without them, and gets them later.
+// A new standby that has not got its slots by then serves without them, and gets them later.
 constexpr Milliseconds kNewCopyWaits{15'000};
 
 bool slot_copy_failed_lately(const Situation& s) {
   return s.seen.now < s.memory.standby.slot_copy_failed_at + kAfterFailure;
 }
 
-// Behind a "nostream" member, or in a circle, the primary hears no feedback of this standby: it keeps no logical slot.
+// Behind a "nostream" member, or in a replication cycle, this standby's feedback does not reach the primary, so the
+// standby keeps no logical slot.
 bool feedback_reaches_primary(const Situation& s) {
   auto from = my_tags(s).replicatefrom();
   for (std::size_t hop = 0; hop <= cluster(s).members.size(); ++hop) {
@@ -122,22 +123,23 @@ bool awaits_or_copies_slots(const Situation& s) {
 std::vector<Rule> slot_copying_duties() {
   return {
       {"slot-copy-failed", copy_failed, note_failed_copy,
-       "Permanent logical slots could not be copied from the primary: wait a minute, so that others have their turn."},
+       "Permanent logical slots could not be copied from the primary: wait a minute, so that other standbys get their "
+       "turn."},
       {"slots-turn-over", turn_is_over, let_others_go,
-       "No permanent logical slot is missing any more: the next standby may be restarted."},
+       "This standby now has all permanent logical slots: the next standby may be restarted."},
   };
 }
 
 std::vector<Rule> slot_copying_rows() {
   return {
       {"slots-await-turn", must_await_turn, await_turn,
-       "Permanent logical slots of the primary are missing here. Copying them takes a restart: one standby after "
-       "another."},
+       "This standby lacks permanent logical slots of the primary. Copying them needs a restart: wait, so that only "
+       "one standby restarts at a time."},
       {"leave-sync-before-slots", commits_wait_for_me, leave_sync,
-       "Commits wait for this standby: ask the primary for its release before the restart."},
+       "Commits wait for this standby: before the restart, ask the primary to remove it from the synchronous set."},
       {"copy-slots", must_copy_slots, copy_slots,
        "Copy the missing permanent logical slots from the primary, so that their consumers miss nothing if this "
-       "standby leads."},
+       "standby is promoted."},
   };
 }
 

@@ -8,11 +8,12 @@
 
 namespace matriarch::rules {
 
-// The primary has such slots, this standby lacks them, and nothing speaks against copying them now.
+// True if the primary has such slots, this standby lacks them, and they can be copied now.
 bool must_copy_slots(const Situation& s);
-// Published in the member key, so that standbys take turns: each is restarted for it.
+// Published in the member key, so that standbys take turns: copying the slots needs a restart.
 bool awaits_or_copies_slots(const Situation& s);
-// A copy that was just made, and is about to be restarted for slots that it can get now: it is not in service before.
+// True for a standby that was just created, and is about to be restarted for slots that it can get now. It is not in
+// service until then.
 bool new_copy_lacks_slots(const Situation& s);
 std::vector<Rule> slot_copying_duties();
 std::vector<Rule> slot_copying_rows();

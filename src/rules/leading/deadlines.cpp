@@ -28,7 +28,7 @@ bool somebody_else_can(const Situation& s) {
 
 // ---- an operator's failover ----------------------------------------------------------------------------------------
 
-// A failover waits for a moment: a server that comes up meanwhile hands over in order, and loses nothing.
+// A failover waits briefly, because a server that comes up meanwhile hands over cleanly and loses nothing.
 bool failover_waits(const Situation& s) {
   constexpr Milliseconds kToComeUp{2'000};
   const auto& request = cluster(s).failover;
@@ -43,7 +43,7 @@ bool failover_can_be_met(const Situation& s) {
   return failover_waits(s) && request_can_be_met(s);
 }
 Plan give_way_as_asked(const Situation& s) {
-  return stop_and_give_way(s, fmt::format("a failover to {} was asked for, and this server takes no writes yet",
+  return stop_and_give_way(s, fmt::format("a failover to {} was requested, and this server does not accept writes yet",
                                           cluster(s).failover->candidate));
 }
 
@@ -57,11 +57,11 @@ bool step_is_overdue(const Situation& s) {
          s.seen.now >= std::max(s.seen.task->started_at, s.seen.postgres.state_since) + limit_of_tasks(s);
 }
 
-// A checkpoint before a switchover and pre_promote leave the state as it is; they end by limits of their own.
+// A checkpoint before a switchover and pre_promote do not change the state. They have their own timeouts.
 bool stop_is_overdue(const Situation& s) {
   const auto& node = s.seen.postgres;
   const bool stops = node.state == model::PostgresState::kStopping || node.state == model::PostgresState::kRestarting;
-  // A site that follows by the archive needs all of it, and no client of this cluster waits.
+  // A site that replicates through the archive needs all WAL archived, and no client of this cluster is waiting.
   if (s.seen.task->request.demote == DemoteMode::kCluster) return false;
   return node.is_running && stops && step_is_overdue(s) && s.seen.task->phase != TaskPhase::kHandedOver;
 }
@@ -69,14 +69,15 @@ Plan stop_at_once(const Situation& s) {
   const std::string why = fmt::format("{} has waited {} s for PostgreSQL to stop", s.seen.task->request.name,
                                       limit_of_tasks(s).count() / 1000);
   return {.actions = {model::StartTask{{.kind = TaskKind::kDemote,
-                                        .name = "ending a stop that takes too long",
+                                        .name = "immediate shutdown after a timeout",
                                         .demote = DemoteMode::kInPlace}},
                       model::RecordEvent{"unresponsive", {{"reason", why}}}},
-          .says = "stopping PostgreSQL at once: " + why,
+          .says = "stopping PostgreSQL immediately: " + why,
           .keep_lease = true};
 }
 
-// The leader of a standby cluster repairs itself under the lease. To break that off would cost its data.
+// The leader of a standby cluster repairs itself while it holds the lease. Interrupting the repair would destroy its
+// data.
 bool repair_is_overdue(const Situation& s) {
   const bool repairs =
       runs_task(s, TaskKind::kRewind) || runs_task(s, TaskKind::kClone) || runs_task(s, TaskKind::kReinitialize);
@@ -86,8 +87,8 @@ bool repair_can_go_on_alone(const Situation& s) {
   return repair_is_overdue(s) && somebody_else_can(s);
 }
 Plan repair_without_lease(const Situation& s) {
-  return give_back(s,
-                   fmt::format("{} takes more than {} s", s.seen.task->request.name, limit_of_tasks(s).count() / 1000));
+  return give_back(
+      s, fmt::format("{} is taking more than {} s", s.seen.task->request.name, limit_of_tasks(s).count() / 1000));
 }
 
 bool may_have_to_give_way(const Situation& s) {
@@ -102,23 +103,25 @@ Plan ask_who_could(const Situation& s) {
 std::vector<Rule> deadline_duties() {
   return {
       {"holder-is-late", may_have_to_give_way, ask_who_could,
-       "The lock holder does not serve, and its time is up or an operator wants another: ask who could lead."},
+       "The lock holder is not serving, and it has timed out or an operator requested a failover: check which members "
+       "could be promoted."},
   };
 }
 
 Rule failover_past_holder_verdict() {
   return {"failover-past-holder", failover_can_be_met, give_way_as_asked,
-          "An operator asked for a failover while the lock holder starts or is being promoted: stop the server, then "
-          "give the lease back."};
+          "An operator requested a failover while the lock holder is starting or being promoted: stop the server, then "
+          "release the lease."};
 }
 Rule overdue_task_verdict() {
   return {"stop-overdue", stop_is_overdue, stop_at_once,
-          "The lock holder's server has not stopped within five minutes, nor within primary_start_timeout: stop it at "
-          "once, and go on as after a crash."};
+          "The lock holder's server has not stopped within five minutes, nor within primary_start_timeout: stop it "
+          "immediately, and proceed as after a crash."};
 }
 Rule overdue_repair_verdict() {
   return {"repair-overdue", repair_can_go_on_alone, repair_without_lease,
-          "A rewind or copy has held the lease for as long, and somebody else can lead: it goes on without the lease."};
+          "A rewind or base backup has held the lease for more than five minutes and primary_start_timeout, and "
+          "another member can be the leader: release the lease, and continue the repair."};
 }
 
 }  // namespace matriarch::rules

@@ -1,4 +1,4 @@
-// Nobody holds the lease for ever without serving. Starts have their deadline in `starting` and `task_running`,
+// No member holds the lease forever without serving. Starts have their deadline in `starting` and `task_running`, and
 // promotions in `failed_promotion`.
 #pragma once
 
@@ -8,7 +8,7 @@
 
 namespace matriarch::rules {
 
-// For the table "situation": they hold with a task and between two.
+// For the table "situation", because these rules apply both during a task and between tasks.
 std::vector<Rule> deadline_duties();
 Rule failover_past_holder_verdict();
 

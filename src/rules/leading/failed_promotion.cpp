@@ -23,11 +23,11 @@ using model::TaskPhase;
 
 // Both leave the next member time to serve within 30 s.
 constexpr Milliseconds kPatienceWithReplay{10'000}, kPatienceWithScript{20'000};
-// For another member to receive the last WAL, and for the former primary to start again.
+// Time for another member to receive the last WAL, and for the former primary to start again.
 constexpr Milliseconds kPatienceWithSuccessors{5'000};
 constexpr int kMaxFailedPromotions = 3;
 
-// Longer than the others leave the lock to somebody who was preferred: else the same node would take it again.
+// Abstains for longer than the others leave the lock to a preferred member. Otherwise this node would acquire it again.
 void abstain(const Situation& s, Memory& memory) {
   memory.candidacy.abstain_until = s.seen.now + 2 * ttl(s);
   memory.candidacy.abstained_after = cluster(s).timeline();
@@ -64,7 +64,7 @@ Plan note_progress(const Situation& s) {
 bool is_signalled(const Situation& s) {
   return s.memory.candidacy.promotion && may_give_way(s);
 }
-// Whether its startup process works shows only in a look at the server.
+// Only polling the server shows whether its startup process is working.
 Plan watch_promotion(const Situation& s) {
   constexpr Milliseconds kBetweenLooks{1'000};
   const model::Instant due = latest(s.seen.postgres.observed_at, s.memory.asked.positions) + kBetweenLooks;
@@ -72,7 +72,8 @@ Plan watch_promotion(const Situation& s) {
   return {.needs = {.fresh_positions = true}, .wake_at = s.seen.now + kBetweenLooks};
 }
 
-// And nobody has been promoted since. Then the trouble follows the lead, and giving way would only pass that round.
+// This node has stepped down before, and no member has been promoted since. The fault then affects whichever member
+// holds the lock, and stepping down would only pass it around.
 bool gave_way_in_vain(const Situation& s) {
   return s.memory.candidacy.abstain_until > s.memory.primary.leads_since &&
          s.memory.candidacy.abstained_after == cluster(s).timeline() &&
@@ -84,7 +85,7 @@ bool next_would_hang_too(const Situation& s) {
          shared.has_setting("postgresql.parameters.recovery_end_command") || gave_way_in_vain(s);
 }
 
-// Counted from the last WAL that it replayed. A faster standby has had its chance before the signal.
+// Counted from the last WAL that the server replayed. A faster standby has had its chance before the signal.
 Milliseconds promotion_limit(const Situation& s, const model::PromotionProgress& progress) {
   return std::max(s.seen.dynamic().primary_start_timeout, kPatienceWithReplay + progress.for_archive);
 }
@@ -95,7 +96,7 @@ bool promotion_is_overdue(const Situation& s) {
   const auto seen_at = s.seen.postgres.query_failed ? s.seen.now : s.seen.postgres.observed_at;
   return seen_at >= progress->since + promotion_limit(s, *progress);
 }
-// Its startup process does not even read or write.
+// True if the startup process does not even read or write.
 bool promotion_stands(const Situation& s) {
   const auto& progress = s.memory.candidacy.promotion;
   const auto& node = s.seen.postgres;
@@ -113,7 +114,7 @@ std::string standstill(const Situation& s) {
                      std::chrono::duration_cast<std::chrono::seconds>(s.seen.now - since).count());
 }
 
-// Its script, or the files that come before the signal.
+// True during the pre_promote script, and while the files that precede the signal are written.
 bool prepares_promotion(const Situation& s) {
   return s.seen.task && runs_task(s, TaskKind::kPromote) && s.seen.task->phase == TaskPhase::kPrePromote;
 }
@@ -142,7 +143,7 @@ bool is_the_requested_candidate(const Situation& s) {
 Successors others_who_could(const Situation& s) {
   return successors_in_need(s, is_the_requested_candidate(s));
 }
-// It held the lock last and was not promoted either, so it stays out of the race for a while.
+// That member held the lock last and was not promoted either, so it stays out of the election for a while.
 bool abstains(const Situation& s, const model::MemberName& name) {
   const auto& takeover = as_leader(s).takeover;
   const model::MemberName writer = writer_for(succession::own_candidate(s.seen, s.memory), s.memory.predecessors);
@@ -196,7 +197,7 @@ Plan ask_everybody(const Situation& s) {
 bool has_stand_ins(const Situation& s) {
   return (promotion_hangs(s) || is_given_up(s)) && !somebody_else_can(s) && !stand_ins(s).empty();
 }
-// The mark of own WAL is on the disk before the signal, so it also tells of one that an earlier agent gave.
+// The own-WAL mark is written to disk before the signal, so it also reveals a signal that an earlier agent gave.
 bool could_confirm_commits(const Situation& s) {
   const auto& node = s.seen.postgres;
   const bool may_leave_recovery = node.may_have_own_wal || is_told_to_promote(s);
@@ -222,13 +223,14 @@ bool stand_ins_can_be_recorded(const Situation& s) {
 }
 Plan record_stand_ins(const Situation& s) {
   return {.actions = {own_record(s, stand_ins(s), 0)},
-          .notes = {fmt::format("this node has confirmed nothing, and its WAL is also on {}: they may lead",
-                                fmt::join(stand_ins(s), ", "))}};
+          .notes = {fmt::format(
+              "this node has acknowledged no commits, and its WAL is also on {}: these members may be promoted",
+              fmt::join(stand_ins(s), ", "))}};
 }
 
 // ---- giving way ----------------------------------------------------------------------------------------------------
 
-// Else the others would leave the lock to this node for a ttl.
+// Otherwise the other members would leave the lock to this node for a ttl.
 Plan with_request_cleared(const Situation& s, Plan plan) {
   const auto& request = cluster(s).failover;
   if (request && is_the_requested_candidate(s) && somebody_else_can(s))
@@ -256,7 +258,8 @@ Plan interrupt_command(const Situation& s) {
                                   memory.candidacy.promotion->was_interrupted = true;
                                   memory.candidacy.promotion->since = s.seen.now;
                                 }),
-          .warnings = {standstill(s) + ", and nobody else would do better; a failover to another member ends it"}};
+          .warnings = {standstill(s) +
+                       ", and no other member would do better; to abort the promotion, fail over to another member"}};
 }
 
 bool preparation_can_be_given_up(const Situation& s) {
@@ -264,7 +267,7 @@ bool preparation_can_be_given_up(const Situation& s) {
 }
 Plan cancel_preparation(const Situation& s) {
   return {.actions = {model::CancelTask{}},
-          .says = "cancelling the promotion: its pre_promote script, or its disk, does not answer",
+          .says = "cancelling the promotion: the pre_promote script, or the disk, is not responding",
           .keep_lease = true,
           .memory = remembering(s, [&](Memory& memory) {
             memory.candidacy.pre_promote_failed = true;
@@ -277,19 +280,19 @@ bool successor_is_awaited(const Situation& s) {
          s.seen.now < s.memory.candidacy.failed_at + kPatienceWithSuccessors;
 }
 Plan await_successor(const Situation& s) {
-  return {.says = "not promoting: waiting for another member to have all WAL",
+  return {.says = "not promoting: waiting for another member to receive all WAL",
           .keep_lease = true,
           .wake_at = s.memory.candidacy.failed_at + kPatienceWithSuccessors};
 }
 
 Plan give_back_after_pre_promote(const Situation& s) {
-  return with_request_cleared(
-      s, {.actions = {model::ReleaseLease{.reason = "the pre_promote script failed, or took too long"}},
-          .says = "Promotion cancelled because the pre-promote script failed",
-          .memory = remembering(s, [&](Memory& memory) {
-            abstain(s, memory);
-            memory.candidacy.pre_promote_failed = false;
-          })});
+  return with_request_cleared(s,
+                              {.actions = {model::ReleaseLease{.reason = "the pre_promote script failed or timed out"}},
+                               .says = "Promotion cancelled because the pre-promote script failed",
+                               .memory = remembering(s, [&](Memory& memory) {
+                                 abstain(s, memory);
+                                 memory.candidacy.pre_promote_failed = false;
+                               })});
 }
 
 bool preparation_lingers(const Situation& s) {
@@ -313,13 +316,13 @@ bool is_being_promoted(const Situation& s) {
   return is_told_to_promote(s) || (runs_task(s, TaskKind::kPromote) && !s.seen.postgres.is_primary);
 }
 
-// Only a server that is gone is sure not to write (S8).
+// Only a server that has stopped is certain not to write (S8).
 Plan stop_and_give_way(const Situation& s, const std::string& why) {
   return {.actions = {model::StartTask{{.kind = TaskKind::kDemote,
                                         .name = "immediate: demote",
                                         .demote = model::DemoteMode::kImmediate}},
                       model::RecordEvent{"gave_way", {{"reason", why}}}},
-          .says = "giving way: " + why,
+          .says = "stepping down: " + why,
           .keep_lease = true,
           .memory = remembering(s, [&](Memory& memory) { abstain(s, memory); })};
 }
@@ -327,45 +330,49 @@ Plan stop_and_give_way(const Situation& s, const std::string& why) {
 std::vector<Rule> failed_promotion_duties() {
   return {
       {"promotion-moved", promotion_moved, note_progress,
-       "A promotion began, replayed WAL or ended: its deadline counts from now."},
-      {"watch-promotion", is_signalled, watch_promotion, "A promotion is under way: look each second how far it is."},
+       "A promotion started, replayed WAL or ended: reset its deadline."},
+      {"watch-promotion", is_signalled, watch_promotion,
+       "A promotion is in progress: check its progress every second."},
       {"seek-successor", seeks_successor, ask_everybody,
-       "The promotion was refused, has failed or hangs: ask every member how far it is."},
+       "The promotion was refused, has failed or is hanging: poll every member for its WAL position."},
       {"block-commits-for-successor", commits_must_be_blocked, block_commits,
-       "Another member has all WAL of this one, which may still leave recovery: let its commits wait for nobody (S5)."},
+       "Another member has all of this node's WAL, but this server may still leave recovery: block its commits by "
+       "making them wait for a nonexistent standby (S5)."},
       {"record-successors", stand_ins_can_be_recorded, record_stand_ins,
-       "This node has confirmed nothing and cannot: who has all its WAL joins the synchronous set, and may lead (S5)."},
+       "This node has acknowledged no commits, and cannot: add the members that have all of its WAL to the synchronous "
+       "set, so that they may be promoted (S5)."},
       {"promotion-overdue-alone", promotion_must_succeed, interrupt_command,
-       "The promotion is overdue and nobody else would do better: end its recovery_end_command, and wait once more."},
+       "The promotion is overdue, and no other member would do better: terminate recovery_end_command, and wait once "
+       "more."},
   };
 }
 
 Rule overdue_promotion_verdict() {
-  return {
-      "promotion-overdue", promotion_can_be_given_up, give_up_promotion,
-      "The promotion has done nothing for 10 s, or replayed nothing for primary_start_timeout, and somebody else can "
-      "lead: stop the server, then give the lease back."};
+  return {"promotion-overdue", promotion_can_be_given_up, give_up_promotion,
+          "The promotion has been idle for 10 s, or has replayed nothing for primary_start_timeout, and another member "
+          "can be promoted: stop the server, then release the lease."};
 }
 Rule overdue_preparation_verdict() {
   return {"pre-promote-overdue", preparation_can_be_given_up, cancel_preparation,
-          "What comes before the promote signal has taken 20 s, and somebody else could lead: it counts as refused."};
+          "The steps before the promote signal have taken 20 s, and another member could be promoted: treat the "
+          "promotion as refused."};
 }
 Rule lingering_preparation_verdict() {
   return {"pre-promote-abandoned", preparation_lingers, give_back_after_pre_promote,
-          "The cancelled promotion has not ended, but will give no signal: give the lock back."};
+          "The cancelled promotion has not ended, but will not send the promote signal: release the lock."};
 }
 Rule await_successor_verdict() {
-  return {
-      "await-successor", successor_is_awaited, await_successor,
-      "This node cannot be promoted, and nobody else may lead yet: keep the lock for 5 s, so that they get its WAL."};
+  return {"await-successor", successor_is_awaited, await_successor,
+          "This node cannot be promoted, and no other member is eligible yet: keep the lock for 5 s, so that they can "
+          "receive its WAL."};
 }
 Rule refused_promotion_verdict() {
   return {"pre-promote-refused", pre_promote_refused, give_back_after_pre_promote,
-          "The site's pre_promote script refused: give the lock back and let others go first."};
+          "The pre_promote script refused the promotion: release the lock, and let the other members go first."};
 }
 Rule failed_promotion_verdict() {
   return {"promotion-failed-repeatedly", failed_repeatedly, give_back_after_failures,
-          "The promotion failed three times: give the lock to somebody who can."};
+          "The promotion has failed three times: release the lock for another member."};
 }
 
 }  // namespace matriarch::rules

@@ -61,7 +61,7 @@ Plan drop_in_pause(const Situation& s) {
 bool members_are_bound(const Situation& s) { return members_are_bound_until(s).has_value(); }
 Plan await_end_of_consent(const Situation& s) {
   return {.wake_at = members_are_bound_until(s),
-          .notes = {fmt::format("{}: the members agreed lately to a primary without store, waiting until their word has run out", action_name(s))}};
+          .notes = {fmt::format("{}: the members recently accepted this primary in failsafe mode; waiting for their consent to expire", action_name(s))}};
 }
 
 // A stop hands the last WAL only to those who are connected, and to a primary that has just come up nobody is.
@@ -136,7 +136,7 @@ Plan choose_fast_standby(const Situation& s) {
 Plan drop_overdue(const Situation& s) {
   std::vector<std::string> notes = successors(s, false).notes;
   for (std::string& why : why_candidates_are_behind(s)) notes.push_back(std::move(why));
-  notes.emplace_back("nothing was stopped: try again when it has caught up, or choose another candidate");
+  notes.emplace_back("the primary was not stopped: try again when the candidate has caught up, or choose another candidate");
   return refuse_request(s, notes);
 }
 
@@ -154,7 +154,7 @@ std::string slots_in_the_way(const Situation& s) {
 }
 bool would_lose_slots(const Situation& s) { return !slots_in_the_way(s).empty(); }
 Plan drop_for_slots(const Situation& s) {
-  return refuse_request(s, {slots_in_the_way(s) + ", so their consumers would miss changes", "`status` says how to keep them; a failover goes ahead without"});
+  return refuse_request(s, {slots_in_the_way(s) + ", so their consumers would miss changes", "`status` shows how to keep the slots; a failover proceeds without them"});
 }
 
 bool nobody_can(const Situation& s) { return answer_is(s, Successors::Answer::kNo); }
@@ -177,31 +177,31 @@ bool request_can_be_met(const Situation& s) {
 Table failover_request_table() {
   return {
       .name = "failover-request",
-      .about = "An operator asked this leader to give way: what stands against it.",
+      .about = "An operator asked this leader to step down. These rules check whether anything prevents that.",
       .verdicts =
           {
-              {"request-unreadable", schedule_is_unreadable, drop_unreadable, "The schedule cannot be read: drop the request."},
+              {"request-unreadable", schedule_is_unreadable, drop_unreadable, "The scheduled time cannot be parsed: drop the request."},
               {"request-for-later", is_for_later, await_schedule, "The request is scheduled for later, or the cluster is paused: keep it."},
               {"request-stale", is_stale, drop_stale, "The scheduled time was missed: drop the request and record that."},
               {"request-for-another-leader", names_another_leader, drop_for_another, "The request names another leader: drop it."},
-              {"request-for-the-leader", asks_for_me, drop_needless, "The requested candidate leads already: drop the request."},
-              {"request-for-nobody-in-pause", names_nobody_in_pause, drop_in_pause, "In pause a candidate must be named: drop the request."},
-              {"request-for-a-site", names_a_site, choose_in_site, "The request names a site: put its best member into the request, or drop it if there is none."},
+              {"request-for-the-leader", asks_for_me, drop_needless, "The requested candidate is already the leader: drop the request."},
+              {"request-for-nobody-in-pause", names_nobody_in_pause, drop_in_pause, "The cluster is paused, and the request names no candidate: drop the request."},
+              {"request-for-a-site", names_a_site, choose_in_site, "The request names a site: make the site's best member the candidate, or drop the request if the site has none."},
               {"request-for-a-fast-standby", slow_standby_could_be_chosen, choose_fast_standby,
-               "The switchover names no candidate, and a possible one replays slowly: put a fast standby into the request."},
-              {"request-loses-slots", would_lose_slots, drop_for_slots, "The switchover would leave a logical slot behind: drop the request and record why."},
+               "The switchover names no candidate, and one of the possible candidates replays slowly: make a fast standby the candidate."},
+              {"request-loses-slots", would_lose_slots, drop_for_slots, "The switchover would lose a logical slot: drop the request and record why."},
               {"request-awaits-consent", members_are_bound, await_end_of_consent,
-               "The members agreed lately to a primary without store, and would not take over yet: wait for a ttl at most."},
+               "The members recently accepted this primary in failsafe mode, and would not take over yet: wait for at most a ttl."},
               {"request-awaits-synchronous", candidate_must_become_synchronous, await_synchronous_candidate,
-               "The candidate of the switchover is not synchronous: serve on for up to 10 s, while it catches up and is made so."},
-              {"request-asks-members", must_be_asked, ask, "Ask the candidates whether they can lead."},
+               "The candidate of the switchover is not synchronous: keep serving for up to 10 s, while it catches up and is made synchronous."},
+              {"request-asks-members", must_be_asked, ask, "Ask the candidates whether they can be promoted."},
               {"request-awaits-members", are_being_asked, await_answers, "Wait for the candidates' answers."},
               {"request-not-caught-up", catch_up_is_overdue, drop_overdue, "No candidate of the switchover has caught up within 10 s: drop the request and record why."},
-              {"request-awaits-catch-up", candidates_must_catch_up, await_catch_up, "A candidate of the switchover has WAL to receive or replay: serve on, and ask it again."},
-              {"request-impossible", nobody_can, drop_impossible, "Nobody can take over: drop the request and record why."},
+              {"request-awaits-catch-up", candidates_must_catch_up, await_catch_up, "A candidate of the switchover still has WAL to receive or replay: keep serving, and poll it again."},
+              {"request-impossible", nobody_can, drop_impossible, "No member can take over: drop the request and record why."},
               {"request-awaits-stream", standbys_are_connecting, await_stream,
-               "This primary has just come up, and its successor does not stream yet: wait up to 6 s, or the last WAL would stay here."},
-              {"request-accepted", always, nothing, "Somebody can take over."},
+               "This primary has just started, and its successor is not streaming yet: wait up to 6 s, so that the successor receives the last WAL."},
+              {"request-accepted", always, nothing, "Another member can take over: accept the request."},
           },
   };
 }

@@ -25,7 +25,7 @@ model::Instant won_at(const Situation& s) {
   return as_leader(s).takeover.value_or(model::Takeover()).won_at;
 }
 
-// Without the mark of own WAL, no agent has told this server to promote.
+// If the own-WAL mark is absent, no agent has told this server to promote.
 bool may_yield(const Situation& s) {
   const auto& node = s.seen.postgres;
   if (!succession::is_worth_yielding(node.replay_takes) || node.may_have_own_wal || node.query_failed) return false;
@@ -35,8 +35,8 @@ bool may_yield(const Situation& s) {
          s.seen.now < won_at(s) + kFetchWithin;
 }
 
-// The old primary is not asked: one question runs at a time, and its silence would delay the next. A name with a comma
-// cannot be written to /sync.
+// The old primary is not polled: only one poll runs at a time, and waiting for an unreachable member would delay the
+// next. A name with a comma cannot be written to /sync.
 Names other_standbys(const Situation& s) {
   Names names;
   for (const auto& [name, member] : cluster(s).members) {
@@ -83,7 +83,7 @@ bool faster_standby_can_lead(const Situation& s) {
 }
 Plan yield_lock(const Situation& s) {
   const Names ready = faster_standbys(s).with_all_wal;
-  const std::string why = fmt::format("this node needs about {} s to replay its WAL, and {} is ready sooner",
+  const std::string why = fmt::format("this node needs about {} s to replay its WAL, and {} can be promoted sooner",
                                       s.seen.postgres.replay_takes / std::chrono::seconds(1), fmt::join(ready, " or "));
   Plan plan = give_back(s, why);
   plan.actions.emplace_back(model::RecordEvent{"gave_way", {{"reason", why}}});
@@ -99,7 +99,7 @@ bool release_is_on_its_way(const Situation& s) {
   return has_just_yielded(s) && s.memory.candidacy.yielded_at >= won_at(s);
 }
 Plan await_release(const Situation& s) {
-  return {.says = "giving the leader lock back for a standby that is ready sooner",
+  return {.says = "releasing the leader lock for a standby that can be promoted sooner",
           .wake_at = s.seen.now + kBetweenLooksAtOthers};
 }
 
@@ -107,13 +107,14 @@ bool faster_standby_has_all_wal(const Situation& s) {
   return may_yield(s) && !faster_standbys(s).with_all_wal.empty();
 }
 Plan record_faster_standbys(const Situation& s) {
-  Plan plan{.says = "writing /sync for a standby that is ready sooner", .keep_lease = true};
+  Plan plan{.says = "writing /sync for a standby that can be promoted sooner", .keep_lease = true};
   if (!under_way(s, model::WriteKind::kSync)) plan.actions = {own_record(s, faster_standbys(s).with_all_wal, 0)};
   plan.wake_at = s.seen.now + kBetweenLooksAtOthers;
   return plan;
 }
 
-// One answer rules no standby out: it may be turning to this node just then. While replay works, waiting costs nothing.
+// A single answer does not rule a standby out, since it may be just switching to this node. While replay progresses,
+// waiting costs nothing.
 bool faster_standby_may_come(const Situation& s) {
   if (!may_yield(s)) return false;
   if (s.seen.postgres.replay_hold == model::ReplayHold::kNothing && !other_standbys(s).empty()) return true;
@@ -121,7 +122,7 @@ bool faster_standby_may_come(const Situation& s) {
   return !faster.all.empty() || !faster.asked_again.empty();
 }
 Plan await_faster_standby(const Situation& s) {
-  Plan plan{.says = "replay takes long here: looking for a standby that is ready sooner",
+  Plan plan{.says = "WAL replay is slow on this node: looking for a standby that can be promoted sooner",
             .keep_lease = true,
             .needs = {.fresh_positions = s.seen.now >= s.seen.postgres.observed_at + kBetweenLooksAtOthers},
             .wake_at = s.seen.now + kBetweenLooksAtOthers};
@@ -137,13 +138,14 @@ Plan await_faster_standby(const Situation& s) {
 
 std::vector<Rule> yielding_verdicts() {
   return {
-      {"yielding", release_is_on_its_way, await_release, "This node has given the lock back: do not promote."},
+      {"yielding", release_is_on_its_way, await_release, "This node has released the lock: do not promote."},
       {"yield-to-faster-standby", faster_standby_can_lead, yield_lock,
-       "A standby that is ready clearly sooner has flushed all WAL of this node, and may lead: give the lock back."},
+       "An eligible standby that can be promoted clearly sooner has flushed all of this node's WAL: release the lock."},
       {"record-faster-standby", faster_standby_has_all_wal, record_faster_standbys,
-       "Such a standby has every acknowledged commit, and this node has acknowledged none: name it in /sync (S5)."},
+       "A faster standby has every acknowledged commit, and this node has acknowledged none: name that standby in "
+       "/sync (S5)."},
       {"await-faster-standby", faster_standby_may_come, await_faster_standby,
-       "Replay takes 2 s or more here: for up to 5 s, let a faster standby fetch the WAL that it lacks."},
+       "Replay takes 2 s or more on this node: for up to 5 s, let a faster standby fetch the WAL that it lacks."},
   };
 }
 

@@ -120,13 +120,13 @@ Plan start_checkpoint(const Situation& s) {
 
 std::vector<Rule> leader_history_duties() {
   return {
-      {"history-of-first-timeline", is_on_first_timeline, clear_history, "A primary on timeline 1 has no history: the store's is emptied (S19)."},
-      {"read-history-file", history_file_is_missing, read_history_file, "The store's history is not that of our timeline: read our history file."},
-      {"write-history", history_differs, write_history, "Write the history of our timeline to the store (S19)."},
+      {"history-of-first-timeline", is_on_first_timeline, clear_history, "A primary on timeline 1 has no timeline history: clear the history in the store (S19)."},
+      {"read-history-file", history_file_is_missing, read_history_file, "The history in the store does not match this node's timeline: read the local history file."},
+      {"write-history", history_differs, write_history, "Write the history of this node's timeline to the store (S19)."},
       {"checkpoint-done", checkpoint_is_done, note_checkpoint, "The control file shows the new timeline: pg_rewind may use this server as its source."},
-      {"read-control-file", control_is_unknown, read_control, "Read the control file to know whether a checkpoint is needed."},
-      {"checkpoint-awaits-standby", standby_comes_first, await_standby, "A checkpoint in haste would delay synchronous commits: for a moment a standby comes first (S5)."},
-      {"checkpoint-after-promotion", checkpoint_is_missing, start_checkpoint, "After a promotion, make a checkpoint at once, so that pg_rewind finds the new timeline."},
+      {"read-control-file", control_is_unknown, read_control, "Read the control file to find out whether a checkpoint is needed."},
+      {"checkpoint-awaits-standby", standby_comes_first, await_standby, "A fast checkpoint would delay the start of synchronous replication: first wait briefly for a synchronous standby (S5)."},
+      {"checkpoint-after-promotion", checkpoint_is_missing, start_checkpoint, "Run a checkpoint right after a promotion, so that pg_rewind finds the new timeline."},
   };
 }
 

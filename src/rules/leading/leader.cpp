@@ -104,7 +104,7 @@ bool keeps_standbys(const Situation& s) { return serving(s) && !in_standby_clust
 // ---- the lease -----------------------------------------------------------------------------------------------------
 
 bool acquiring(const Situation& s) { return s.seen.lease.acquiring; }
-Plan await_acquisition(const Situation&) { return {.says = "trying to obtain the leader lock", .keep_lease = true}; }
+Plan await_acquisition(const Situation&) { return {.says = "trying to acquire the leader lock", .keep_lease = true}; }
 
 bool own_key_is_not_bound(const Situation& s) {
   return own_key_may_be_mine(s) && !s.seen.is_leader() && !under_way(s, WriteKind::kReleaseLease) && (!had_a_lease(s) || is_standby(s));
@@ -115,7 +115,7 @@ bool asked_lately(const Situation& s) {
   return !s.seen.is_leader() && s.seen.now < s.memory.candidacy.asked_at + kAskAgainAfter;
 }
 Plan await_news(const Situation& s) {
-  return {.says = "trying to obtain the leader lock", .keep_lease = true, .wake_at = s.memory.candidacy.asked_at + kAskAgainAfter};
+  return {.says = "trying to acquire the leader lock", .keep_lease = true, .wake_at = s.memory.candidacy.asked_at + kAskAgainAfter};
 }
 
 bool lost_in_pause(const Situation& s) { return paused(s) && !holds_lease(s); }
@@ -218,7 +218,7 @@ Plan promote_again(const Situation& s) {
   const bool may_promote = holds_lease(s) && s.seen.lease.outcome == model::LeaseOutcome::kHeld && has_lock(s) && s.seen.lease.armed && s.seen.store.fresh && lease_left(s) > s.seen.fence_budget + kPromoteBudget && !in_standby_cluster(s);
   if (may_promote && s.seen.now >= s.memory.candidacy.failed_at + kAfterFailure) {
     return {.actions = {model::StartTask{{.kind = TaskKind::kPromote, .name = "promote", .role = PostgresRole::kPrimary}}},
-            .says = "promoting again: recovery has not ended yet",
+            .says = "signalling the promotion again: recovery has not ended yet",
             .keep_lease = true};
   }
   return {.says = fmt::format("no action. I am ({}), the leader with the lock", me(s)), .is_calm = true, .keep_lease = true,
@@ -231,12 +231,12 @@ Table leader_table() {
   std::vector<Rule> duties = catch_up_duties();
   duties.insert(duties.end(), {
       {"activate-watchdog", watchdog_sleeps, wake_watchdog, "The lock holder's watchdog is not active: activate it."},
-      {"write-initialize", initialize_is_invalid, write_initialize, "The store has no valid system identifier: write ours."},
-      {"write-config", config_is_missing, write_config, "The store has no valid configuration: write the one in force."},
-      {"failsafe-topology", failsafe_topology_changed, write_failsafe_topology, "With failsafe mode, keep the list of members in the store."},
-      {"answered-request", request_was_answered, clear_answered_request, "The request that this lease answers is done: clear it (S20)."},
-      {"term-begins", term_begins, begin_term, "From now on a request in /failover is addressed to this leader."},
-      {"failover-request", request_is_pending, hand_over, "An operator asked this leader to give way: see whether that is possible.", "failover-request"},
+      {"write-initialize", initialize_is_invalid, write_initialize, "The store has no valid system identifier: write this node's."},
+      {"write-config", config_is_missing, write_config, "The store has no valid configuration: write the one that is in effect."},
+      {"failsafe-topology", failsafe_topology_changed, write_failsafe_topology, "failsafe_mode is on: keep the list of members in the store up to date."},
+      {"answered-request", request_was_answered, clear_answered_request, "The request that made this node the leader has been fulfilled: clear it (S20)."},
+      {"term-begins", term_begins, begin_term, "A new term begins: from now on, a request in /failover is addressed to this leader."},
+      {"failover-request", request_is_pending, hand_over, "An operator asked this leader to step down: check whether that is possible.", "failover-request"},
       unresponsive_duty(),
       stalled_disk_duty(),
       unfit_duty(),
@@ -257,30 +257,30 @@ Table leader_table() {
       .verdicts =
           {
               {"lease-ran-out", primary_lost_it, demote_at_once, "The lease was lost: kill the primary at once (S15)."},
-              {"binding", acquiring, await_acquisition, "Our request for the lock is on its way."},
-              {"lock-awaited", asked_lately, await_news, "We asked for the lock a moment ago and the key is ours: the keeper's news follow."},
-              {"own-key", own_key_is_not_bound, take_over_own_key, "The leader key carries our name, but not from this run of the agent: bind it to our session."},
-              {"lost-lock-in-pause", lost_in_pause, go_on_in_pause, "In pause a lost lease changes nothing."},
+              {"binding", acquiring, await_acquisition, "This node's request for the lock is in progress."},
+              {"lock-awaited", asked_lately, await_news, "This node has just requested the lock, and the key has its name: wait for the confirmation of the lease."},
+              {"own-key", own_key_is_not_bound, take_over_own_key, "The leader key has this node's name, but comes from a previous run of the agent: bind it to the current session."},
+              {"lost-lock-in-pause", lost_in_pause, go_on_in_pause, "The lease was lost while the cluster is paused: change nothing."},
               {"lease-ran-out-as-standby", standby_lost_it, stay_standby, "The lease was lost before a promotion: do not promote (S4)."},
-              {"promoting-in-pause", promoting_in_pause, await_promotion_in_pause, "In pause, a promotion is under way: wait for its end."},
-              {"promote-in-pause", asked_for_in_pause, hand_over, "In pause an operator asked for this node.", "promotion"},
-              {"not-primary-in-pause", not_a_primary_in_pause, give_back_in_pause, "In pause the lock holder is not a primary: drop the lock."},
+              {"promoting-in-pause", promoting_in_pause, await_promotion_in_pause, "The cluster is paused, and a promotion is in progress: wait for it to finish."},
+              {"promote-in-pause", asked_for_in_pause, hand_over, "The cluster is paused, and an operator requested the promotion of this node.", "promotion"},
+              {"not-primary-in-pause", not_a_primary_in_pause, give_back_in_pause, "The cluster is paused, and the lock holder is not a primary: release the lock."},
               close_site_verdict(),
               unresponsive_verdict(),
               stalled_disk_verdict(),
               lost_packets_verdict(),
               unfit_verdict(),
-              {"give-way", switchover_can_begin, step_down, "An operator asked this leader to give way and somebody can take over: begin."},
-              {"leader-wishes", wishes_wait, lead_meanwhile, "An operator asked for something that needs the server.", "wishes"},
-              {"become-standby-cluster", primary_of_standby_cluster, become_standby_cluster, "This cluster became a standby cluster: its primary steps down and follows the remote one."},
+              {"give-way", switchover_can_begin, step_down, "An operator asked this leader to step down, and another member can take over: start the demotion."},
+              {"leader-wishes", wishes_wait, lead_meanwhile, "An operator requested an action on this server.", "wishes"},
+              {"become-standby-cluster", primary_of_standby_cluster, become_standby_cluster, "This cluster has become a standby cluster: demote its primary, which then follows the remote primary."},
               {"lead-standby-cluster", leads_standby_cluster, lead_standby_cluster, "The leader of a standby cluster follows the remote primary.", "following"},
               {"primary-without-watchdog", primary_without_watchdog, demote_without_watchdog, "The watchdog is required and cannot be activated: step down."},
               {"standby-without-watchdog", watchdog_failed, give_back_without_watchdog, "The watchdog is required and cannot be activated: do not promote."},
               await_successor_verdict(),
               refused_promotion_verdict(),
               failed_promotion_verdict(),
-              {"serve", is_primary, serve, "A healthy leader: go on."},
-              {"promoted", is_promoted, promote_again, "The promote signal was accepted, and recovery has not ended in time: give it again, the server may have lost it."},
+              {"serve", is_primary, serve, "This node is the primary, and healthy: keep serving."},
+              {"promoted", is_promoted, promote_again, "The promote signal was accepted, but recovery has not ended in time: send the signal again, since the server may have lost it."},
               {"promote-me", always, hand_over, "The lock holder is still a standby: promote it.", "promotion"},
           },
   };

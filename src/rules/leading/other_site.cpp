@@ -25,9 +25,9 @@ bool must_ask_other_site(const Situation& s) {
 }
 
 Plan stay_closed(const Situation& s) {
-  return {.says = closed(s) == Closed::kMoving       ? "no primary: it moves to the other site"
+  return {.says = closed(s) == Closed::kMoving       ? "no primary: the primary is being moved to the other site"
                   : closed(s) == Closed::kSuperseded ? "no primary: the other site has been promoted"
-                                                     : "asking the other site whether it has been promoted",
+                                                     : "checking whether the other site has been promoted",
           .keep_lease = true};
 }
 
@@ -37,11 +37,11 @@ bool primary_of_closed_site(const Situation& s) {
 Plan close_site(const Situation& s) {
   Plan plan = stay_closed(s);
   plan.actions = {model::StartTask{
-      {.kind = model::TaskKind::kDemote, .name = "closing this site", .demote = model::DemoteMode::kCluster}}};
+      {.kind = model::TaskKind::kDemote, .name = "demoting this site", .demote = model::DemoteMode::kCluster}}};
   return plan;
 }
 
-// During a move its control file has to go on saying where its WAL ends.
+// During a move, the server's control file must keep showing where its WAL ends.
 bool server_stays_down(const Situation& s) {
   return holds_lease(s) && (closed(s) == Closed::kMoving || must_ask_other_site(s));
 }
@@ -54,10 +54,10 @@ bool lacks_wal_of_other_site(const Situation& s) {
   return s.seen.postgres.lsn < other_site(s).promote_from && !was_asked_for(s);
 }
 Plan give_back_for_other_site(const Situation& s) {
-  return give_back(s, "this node lacks the last WAL from before the move");
+  return give_back(s, "this node lacks the last WAL from before the site switchover");
 }
 
-// Until then the record tells who may be promoted if the demotion is taken back.
+// Until this cluster streams from a later primary, /sync tells which member may be promoted if the demotion is undone.
 bool sync_is_of_former_term(const Situation& s) {
   const model::SyncKey& sync = cluster(s).sync;
   return holds_lease(s) && in_standby_cluster(s) && sync.active() && sync.fenced.empty() &&
@@ -69,7 +69,7 @@ Plan forget_sync(const Situation& s) {
   return {.actions = {model::DeleteSync{cluster(s).sync.revision}}};
 }
 
-// The consent was for what the members had then.
+// The consent to discard data covered only what the members had at that time.
 bool all_have_discarded(const Situation& s) {
   const auto follows = [](const auto& entry) {
     return entry.second.tags.nostream() || entry.second.replication_state == "streaming";
@@ -93,32 +93,34 @@ bool is_superseded(const Situation& s) {
 
 Rule close_site_verdict() {
   return {"close-site", primary_of_closed_site, close_site,
-          "The primary moves to the other site, or that has been promoted: stop, and keep the lock."};
+          "The primary is being moved to the other site, or that site has been promoted: stop PostgreSQL, and keep the "
+          "lock."};
 }
 
 Rule stay_down_for_other_site_verdict() {
   return {"down-for-other-site", server_stays_down, stay_closed,
-          "The primary moves to the other site, or that has not been asked yet: start nothing."};
+          "The primary is being moved to the other site, or that site has not been contacted yet: do not start "
+          "PostgreSQL."};
 }
 
 Rule stay_standby_for_other_site_verdict() {
   return {"standby-for-other-site", server_stays_standby, stay_closed,
-          "This site is closed, or has not asked the other one yet: do not promote."};
+          "This site must have no primary, or has not contacted the other site yet: do not promote."};
 }
 
 Rule lacks_wal_of_other_site_verdict() {
   return {"lacks-wal-of-move", lacks_wal_of_other_site, give_back_for_other_site,
-          "This node lacks WAL from before the primary moved: give the lock back."};
+          "This node lacks WAL from before the site switchover: release the lock."};
 }
 
 Rule end_consent_duty() {
   return {"discarding-is-over", all_have_discarded, end_consent,
-          "Every member follows the other site again: none is copied anew by itself any more."};
+          "Every member follows the other site again: stop reinitializing members automatically."};
 }
 
 Rule forget_sync_of_site_duty() {
   return {"sync-of-former-term", sync_is_of_former_term, forget_sync,
-          "This standby cluster follows a later primary than its own: /sync says nothing any more."};
+          "This standby cluster follows a newer primary than its own former one: delete the obsolete /sync."};
 }
 
 }  // namespace matriarch::rules

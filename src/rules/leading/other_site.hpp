@@ -1,4 +1,4 @@
-// A cluster that has another site: when it must have no primary.
+// The rules for a cluster that is paired with another site: when it must have no primary.
 #pragma once
 
 #include "rules/engine/rule.hpp"

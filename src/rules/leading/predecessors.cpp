@@ -34,7 +34,7 @@ bool was_seen_lately(const Situation& s, TroubleKind kind) {
   return seen_at.contains(kind) && s.seen.now < seen_at.at(kind) + kFollowsWithin;
 }
 
-// The last two changes of the primary.
+// True if the last two changes of the primary came in quick succession.
 bool came_in_a_row(const Situation& s) {
   const auto& history = cluster(s).history;
   if (!history || history->lines.size() < 2) return false;
@@ -43,7 +43,8 @@ bool came_in_a_row(const Situation& s) {
   return at && before_at && *at < *before_at + kFollowsWithin + kBetweenNotes;
 }
 
-// Those of another leader; and our own that came from there, for as long as they last.
+// The faults of another leader, and this node's own faults that followed the leader role here, for as long as they
+// last.
 std::vector<TroubleKind> troubles_to_note(const Situation& s) {
   std::vector<TroubleKind> kinds;
   if (const model::Member* leader = other_leader(s)) kinds = leader->notes.unfit_by;
@@ -66,16 +67,18 @@ Plan note_troubles(const Situation& s) {
 
 }  // namespace
 
-// That a standby's disks are sound says much about them, so one more member is tried.
+// That a standby's disks are healthy is good evidence that they will stay so. For a disk fault, one more member is
+// therefore tried.
 bool follows_the_lead(const Situation& s, TroubleKind kind) {
   return was_seen_lately(s, kind) && (topic_of(kind) != model::Topic::kDisks || came_in_a_row(s));
 }
 
 std::vector<Rule> predecessor_duties() {
   return {
-      {"writer-new", writer_is_new, note_writer, "Another member is the primary of a new timeline: remember which."},
+      {"writer-new", writer_is_new, note_writer, "Another member is the primary of a new timeline: remember its name."},
       {"leader-unfit", leader_has_troubles, note_troubles,
-       "The leader is unfit: remember why, for a trouble that follows the lead is no reason to pass it on."},
+       "The leader has a fault: remember it, because a fault that moves along with the primary role is no reason to "
+       "change the primary again."},
   };
 }
 

@@ -1,11 +1,11 @@
-// What a member remembers of those that have led before it.
+// What a member remembers about earlier leaders.
 #pragma once
 
 #include "rules/engine/rule.hpp"
 
 namespace matriarch::rules {
 
-// The leader before had it too, a moment ago. Whoever came next would get it as well.
+// True if the previous leader had the same fault a moment ago. The next leader would then get it as well.
 bool follows_the_lead(const Situation& s, model::TroubleKind kind);
 
 std::vector<Rule> predecessor_duties();

@@ -36,7 +36,7 @@ constexpr Milliseconds kPromoteBudget{200};
 bool not_armed(const Situation& s) { return !s.seen.lease.armed || s.seen.lease.outcome != model::LeaseOutcome::kHeld; }
 // It is asked again with each renewal; one that still refuses must not keep the others from leading.
 bool never_armed(const Situation& s) { return not_armed(s) && s.memory.candidacy.asked_at && s.seen.now > s.memory.candidacy.asked_at + 2 * ttl(s); }
-Plan give_back_unguarded(const Situation& s) { return give_back(s, "the guardian does not watch the lease"); }
+Plan give_back_unguarded(const Situation& s) { return give_back(s, "the guardian is not watching the lease"); }
 Plan await_guardian(const Situation& s) {
   return {.says = "waiting for the guardian to watch the lease before promoting", .keep_lease = true, .wake_at = s.seen.now + Milliseconds(200)};
 }
@@ -68,19 +68,19 @@ bool was_not_elected(const Situation& s) {
   return !as_leader(s).takeover && (may_be_older_copy(s) || follows_a_member(s)) && !was_asked_for(s) && s.seen.postgres.role != model::PostgresRole::kStandbyLeader;
 }
 Plan give_back_unelected(const Situation& s) {
-  return give_back(s, may_be_older_copy(s) ? "this server was started since it got the lock, and may be an older copy" : "this server follows another, and has won no election");
+  return give_back(s, may_be_older_copy(s) ? "this server has been restarted since it acquired the lock, and may be an older copy" : "this server follows another member, and has not won an election");
 }
 
 // Votes were counted for one version of /sync; another version has other voters.
 bool votes_are_for_another_version(const Situation& s) {
   return (votes_are_counted(s) || (sync_active(s) && !cluster(s).sync.fenced.empty())) && !sync_is_ours(s) && cluster(s).sync.revision != s.memory.evidence.sync_revision_won_on;
 }
-Plan give_back_for_votes(const Situation& s) { return give_back(s, "/sync changed since the votes were counted"); }
+Plan give_back_for_votes(const Situation& s) { return give_back(s, "/sync has changed since the votes were counted"); }
 
 bool tagged_nofailover(const Situation& s) { return has<Reason::kNotAllowed>(s) && !paused(s); }
 
 bool lags(const Situation& s) { return has<Reason::kWentBack>(s) || has<Reason::kLagging>(s); }
-Plan give_back_lagging(const Situation& s) { return give_back(s, "this node lags behind the last published position"); }
+Plan give_back_lagging(const Situation& s) { return give_back(s, "this node lags behind the leader's last published WAL position"); }
 
 bool not_a_standby(const Situation& s) { return !s.seen.postgres.is_running || s.seen.postgres.is_starting(); }
 Plan await_standby(const Situation& s) {
@@ -119,7 +119,7 @@ Plan write_mark(const Situation& s, const MemberName& name, std::string says) {
           .memory = remembering(s, [&](Memory& memory) { note_status(s, mark, memory); })};
 }
 bool former_leader_is_unmarked(const Situation& s) { return former_leader_stays(s) && !is_marked(s, leader_before(s)); }
-Plan mark_former_leader(const Situation& s) { return write_mark(s, leader_before(s), "writing how far the leader of before was"); }
+Plan mark_former_leader(const Situation& s) { return write_mark(s, leader_before(s), "recording the previous leader's WAL position"); }
 
 // Without a record, or by an operator's failover, a standby may lag, and lead. Once it is on record the same lag would make it an older copy, and the only one who may lead.
 // So too if only this agent's memory speaks for it, which a restart takes away.
@@ -128,7 +128,7 @@ bool own_lag_is_unmarked(const Situation& s) {
   const Lsn mine = s.seen.postgres.lsn, published = model::published_position(cluster(s), me(s)).value_or(cluster(s).status.optime);
   return contest(s).me.has == succession::Completeness::kRolledBack || !model::reaches(mine, published);
 }
-Plan mark_own_position(const Situation& s) { return write_mark(s, me(s), "writing how far this node is"); }
+Plan mark_own_position(const Situation& s) { return write_mark(s, me(s), "recording this node's WAL position"); }
 
 constexpr Milliseconds kMarkAgainAfter{100};
 bool mark_is_on_its_way(const Situation& s) {
@@ -166,7 +166,7 @@ Plan await_renewal(const Situation& s) {
 bool failed_lately_in_pause(const Situation& s) {
   return paused(s) && (s.memory.candidacy.failed_promotions > 0 || s.memory.candidacy.pre_promote_failed) && s.seen.now < s.memory.starts.retry_at;
 }
-Plan await_next_try(const Situation& s) { return {.says = "the promotion failed, trying again soon", .keep_lease = true, .wake_at = s.memory.starts.retry_at}; }
+Plan await_next_try(const Situation& s) { return {.says = "the promotion failed; retrying soon", .keep_lease = true, .wake_at = s.memory.starts.retry_at}; }
 
 // No voter is named before it is seen to stream from here. One with more WAL than this node would report its position on
 // the old timeline, and PostgreSQL would confirm every new commit up to there (S5).
@@ -190,32 +190,32 @@ Plan promote(const Situation& s) {
 Table promotion_table() {
   Table table{
       .name = "promotion",
-      .about = "From the lock to the promote signal: everything that made this node the right one must be true on a fresh view.",
+      .about = "The steps from the lock to the promote signal. Everything that qualified this node must still be true in a fresh view of the store.",
       .verdicts =
           {
-              {"guardian-never-armed", never_armed, give_back_unguarded, "The guardian refuses to watch this lease: give the lock back (S4)."},
-              {"guardian-not-armed", not_armed, await_guardian, "The guardian does not watch this lease yet (S4)."},
-              {"view-not-fresh", view_is_old, read_again, "The store was not read since the lease was won: read it again (S4)."},
+              {"guardian-never-armed", never_armed, give_back_unguarded, "The guardian refuses to watch this lease: release the lock (S4)."},
+              {"guardian-not-armed", not_armed, await_guardian, "The guardian is not watching this lease yet: wait (S4)."},
+              {"view-not-fresh", view_is_old, read_again, "The store has not been read since the lease was acquired: read it again (S4)."},
               stay_standby_for_other_site_verdict(),
-              {"not-a-running-standby", not_a_standby, await_standby, "PostgreSQL does not run as a standby yet."},
+              {"not-a-running-standby", not_a_standby, await_standby, "PostgreSQL is not running as a standby yet: wait."},
               lacks_wal_of_other_site_verdict(),
-              {"no-longer-in-sync-set", left_the_sync_set, give_back_for<Reason::kOutsideSyncSet>, "This node left the synchronous set meanwhile: give the lock back (S10)."},
-              {"votes-for-another-version", votes_are_for_another_version, give_back_for_votes, "The votes were counted for another version of /sync: give the lock back (S6)."},
-              {"no-longer-allowed", tagged_nofailover, give_back_for<Reason::kNotAllowed>, "This node is tagged nofailover: give the lock back (S10)."},
-              {"no-longer-in-failsafe", has<Reason::kOutsideFailsafe>, give_back_for<Reason::kOutsideFailsafe>, "This node is not in the failsafe topology: give the lock back (S14)."},
-              {"timeline-fell-behind", has<Reason::kTimelineBehind>, give_back_for<Reason::kTimelineBehind>, "The cluster's timeline moved on: give the lock back (S11)."},
-              {"lags-after-all", lags, give_back_lagging, "The last published position is further than allowed: give the lock back (S10)."},
-              {"not-elected", was_not_elected, give_back_unelected, "The key is of an earlier run, and this server is not complete, or follows another: give it back, and race (S31)."},
+              {"no-longer-in-sync-set", left_the_sync_set, give_back_for<Reason::kOutsideSyncSet>, "This node has left the synchronous set in the meantime: release the lock (S10)."},
+              {"votes-for-another-version", votes_are_for_another_version, give_back_for_votes, "The votes were counted for another version of /sync: release the lock (S6)."},
+              {"no-longer-allowed", tagged_nofailover, give_back_for<Reason::kNotAllowed>, "This node is tagged nofailover: release the lock (S10)."},
+              {"no-longer-in-failsafe", has<Reason::kOutsideFailsafe>, give_back_for<Reason::kOutsideFailsafe>, "This node is not in the failsafe topology: release the lock (S14)."},
+              {"timeline-fell-behind", has<Reason::kTimelineBehind>, give_back_for<Reason::kTimelineBehind>, "The cluster has moved to a newer timeline: release the lock (S11)."},
+              {"lags-after-all", lags, give_back_lagging, "This node lags too far behind the last published WAL position: release the lock (S10)."},
+              {"not-elected", was_not_elected, give_back_unelected, "The leader key comes from a previous run, and this server is not complete or follows another member: release the lock, and hold an election (S31)."},
               share_own_wal_verdict(),
-              {"former-leader-being-marked", mark_is_on_its_way, await_mark, "How far the leader of before was, or this node is, is on its way to the store."},
+              {"former-leader-being-marked", mark_is_on_its_way, await_mark, "The WAL position of the previous leader, or of this node, is being written to the store: wait."},
               {"mark-former-leader", former_leader_is_unmarked, mark_former_leader,
-               "The leader of before stays in the synchronous set: publish that it had all that is here, so that an older copy of it never leads (S10)."},
+               "The previous leader stays in the synchronous set: publish that it had all of this node's WAL, so that an older copy of it is never promoted (S10)."},
               {"mark-own-position", own_lag_is_unmarked, mark_own_position,
-               "This node lags, as is allowed without a synchronous record or in a failover: publish its position, or it would count as an older copy."},
-              {"sync-on-its-way", sync_write_is_under_way, await_sync_write, "The new synchronous record is on its way to the store."},
-              {"write-sync-first", sync_must_be_written, write_sync, "The new primary leads the synchronous set before its first commit (S7')."},
-              {"lease-too-short", lease_is_short, await_renewal, "Too little of the lease is left to promote within it (S4')."},
-              {"promotion-failed-in-pause", failed_lately_in_pause, await_next_try, "In pause a promotion failed: try again after a loop_wait."},
+               "This node lags, which is allowed without /sync or in a manual failover: publish its WAL position, so that it does not count as an older copy."},
+              {"sync-on-its-way", sync_write_is_under_way, await_sync_write, "The new /sync is being written to the store: wait."},
+              {"write-sync-first", sync_must_be_written, write_sync, "Name this node as the leader in /sync before its first commit (S7')."},
+              {"lease-too-short", lease_is_short, await_renewal, "Too little of the lease remains for the promotion: wait for a renewal (S4')."},
+              {"promotion-failed-in-pause", failed_lately_in_pause, await_next_try, "A promotion failed while the cluster is paused: try again after loop_wait."},
               {"promote", always, promote, "Promote."},
           },
   };

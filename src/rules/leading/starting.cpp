@@ -47,9 +47,9 @@ bool recovers_by_itself(const Situation& s) {
 bool recovers_too_long(const Situation& s) { return recovers_by_itself(s) && waited(s) >= kRecoveryPatience; }
 bool successor_is_sooner_ready(const Situation& s) { return recovers_too_long(s) && successors(s, false).answer == Successors::Answer::kYes; }
 Plan end_recovery(const Situation&) {
-  return {.actions = {model::StartTask{{.kind = model::TaskKind::kDemote, .name = "stopping a primary that recovers", .demote = model::DemoteMode::kInPlace}},
-                      model::RecordEvent{"unresponsive", {{"reason", "it was recovering from the crash of a process"}}}},
-          .says = "stopping PostgreSQL because it recovers from a crash and a standby has everything",
+  return {.actions = {model::StartTask{{.kind = model::TaskKind::kDemote, .name = "stopping a primary in crash recovery", .demote = model::DemoteMode::kInPlace}},
+                      model::RecordEvent{"unresponsive", {{"reason", "it was recovering from the crash of one of its processes"}}}},
+          .says = "stopping PostgreSQL because it is in crash recovery and a standby has all acknowledged commits",
           .keep_lease = true};
 }
 
@@ -80,18 +80,18 @@ Plan wait_without_lock(const Situation& s) {
 Table starting_table() {
   return {
       .name = "starting",
-      .about = "PostgreSQL of the lock holder has not finished starting.",
-      .duties = {{"ask-who-could-lead-instead", must_ask_successors, ask_successors, "The start takes too long: ask whether somebody else could lead."}},
+      .about = "The lock holder's PostgreSQL server has not finished starting.",
+      .duties = {{"ask-who-could-lead-instead", must_ask_successors, ask_successors, "The start is taking too long: check whether another member could be promoted."}},
       .verdicts =
           {
-              {"own-key-while-starting", own_key_while_starting, take_over_own_key, "The leader key carries our name from an earlier run: bind it to our session."},
-              {"lost-lock-while-starting", lost_while_starting, kill_the_start, "The lease was lost before the server accepts commits: kill it now."},
+              {"own-key-while-starting", own_key_while_starting, take_over_own_key, "The leader key has this node's name from a previous run of the agent: bind it to the current session."},
+              {"lost-lock-while-starting", lost_while_starting, kill_the_start, "The lease was lost before the server started to accept commits: kill the server now."},
               {"recovery-takes-long", successor_is_sooner_ready, end_recovery,
-               "PostgreSQL has been recovering from the crash of one of its processes for a second, and a standby has everything that was confirmed: kill it, and go on as after a crash."},
-              {"start-timed-out", somebody_else_can, give_up, "The start takes longer than primary_start_timeout and somebody else can lead: give way."},
-              {"start-timed-out-alone", is_over_time, nobody_else_can, "The start takes too long, but nobody else can lead: go on waiting."},
-              {"still-starting", holder, wait_for_start, "The start goes on under the lease."},
-              {"starting-without-lease", always, wait_without_lock, "A standby that starts; the lease the store shows is not in force any more."},
+               "PostgreSQL has been in crash recovery for a second after one of its processes crashed, and a standby has every acknowledged commit: kill the server, and proceed as after a crash."},
+              {"start-timed-out", somebody_else_can, give_up, "The start is taking longer than primary_start_timeout, and another member can be promoted: step down."},
+              {"start-timed-out-alone", is_over_time, nobody_else_can, "The start is taking too long, but no other member can be promoted: keep waiting."},
+              {"still-starting", holder, wait_for_start, "The server is still starting: keep the lease, and wait."},
+              {"starting-without-lease", always, wait_without_lock, "This standby is starting, and the lease that the store shows for it is no longer valid: wait."},
           },
   };
 }

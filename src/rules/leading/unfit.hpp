@@ -1,11 +1,12 @@
-// A primary that runs and cannot serve gives way to a member that can (model/fitness.hpp). If all are alike, it stays.
+// A primary that runs but cannot serve steps down in favour of a member that can (model/fitness.hpp). If all members
+// have the same fault, the primary stays.
 #pragma once
 
 #include "rules/engine/rule.hpp"
 
 namespace matriarch::rules {
 
-// For the holder of the lease: ask who could take over, then give way.
+// For the holder of the lease: check which members could take over, then step down.
 Rule stalled_disk_duty();
 Rule stalled_disk_verdict();
 // The same while a task occupies the server.
@@ -18,7 +19,7 @@ Rule unfit_verdict();
 Rule lost_packets_duty();
 Rule lost_packets_verdict();
 
-// For any member: a restart mends it.
+// For any member, since a restart fixes the fault.
 Rule lost_shared_memory_verdict();
 Rule no_processes_verdict();
 

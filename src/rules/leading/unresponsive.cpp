@@ -45,8 +45,8 @@ Plan look_in_time(const Situation& s) {
 }
 Plan kill_it(const Situation& s) {
   return {.actions = {model::StartTask{{.kind = TaskKind::kDemote, .name = "stopping an unresponsive primary", .demote = model::DemoteMode::kInPlace}},
-                      model::RecordEvent{"unresponsive", {{"reason", "it took no connections"}}}},
-          .says = "stopping PostgreSQL because it takes no connections",
+                      model::RecordEvent{"unresponsive", {{"reason", "it did not accept connections"}}}},
+          .says = "stopping PostgreSQL because it does not accept connections",
           .keep_lease = true,
           .memory = remembering(s, [&](Memory& memory) {
             memory.starts.unresponsive_again = is_relapse(s);
@@ -57,12 +57,11 @@ Plan kill_it(const Situation& s) {
 }  // namespace
 
 Rule unresponsive_duty() {
-  return {"unresponsive", is_unresponsive, look_in_time, "The primary takes no new connection: wait whether that passes."};
+  return {"unresponsive", is_unresponsive, look_in_time, "The primary does not accept new connections: wait to see whether it recovers."};
 }
 Rule unresponsive_verdict() {
   return {"unresponsive-too-long", is_to_be_killed, kill_it,
-          "The primary has taken no new connection for matriarch.health.unresponsive_after: kill it, and go on as after a crash. "
-          "If that has not helped lately, only when another member can lead."};
+          "The primary has accepted no new connection for matriarch.health.unresponsive_after: kill it, and proceed as after a crash. If that was tried recently without success, do so only when another member can be promoted."};
 }
 
 }  // namespace matriarch::rules

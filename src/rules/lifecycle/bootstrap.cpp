@@ -62,7 +62,7 @@ bool in_pause(const Situation& s) { return paused(s); }
 Plan stay_empty(const Situation&) { return {.says = "running with empty data directory"}; }
 bool in_maintenance(const Situation& s) { return is_in_maintenance(s); }
 Plan stay_empty_in_maintenance(const Situation& s) {
-  return {.says = "running with empty data directory: maintenance of this member" + to_text(s.seen.dynamic().maintenance.at(me(s)))};
+  return {.says = "running with empty data directory: this member is in maintenance" + to_text(s.seen.dynamic().maintenance.at(me(s)))};
 }
 
 bool may_create_the_cluster(const Situation& s) {
@@ -98,7 +98,7 @@ Plan create_cluster(const Situation& s) {
 
 bool copy_failed_lately(const Situation& s) { return s.seen.now < s.memory.starts.retry_at; }
 Plan wait_before_copy(const Situation& s) {
-  return {.says = "waiting before another attempt to copy the data", .wake_at = s.memory.starts.retry_at};
+  return {.says = "waiting before retrying the base backup", .wake_at = s.memory.starts.retry_at};
 }
 
 bool has_clone_source(const Situation& s) { return !unlocked(s) && clone_source(s); }
@@ -139,7 +139,7 @@ Plan copy_remote_primary(const Situation& s) {
 
 Plan wait_for_leader(const Situation& s) {
   std::string says = in_standby_cluster(s) ? "waiting for standby_leader to bootstrap" : "waiting for leader to bootstrap";
-  if (unlocked(s) && !s.seen.settings->bootstrap) says += "; this node does not make the cluster: its configuration has no section bootstrap";
+  if (unlocked(s) && !s.seen.settings->bootstrap) says += "; this node cannot create the cluster, because its configuration has no bootstrap section";
   return {.says = std::move(says)};
 }
 
@@ -156,7 +156,7 @@ model::Exit exit_because(const Situation& s, std::string reason) {
   return {.code = 1, .reason = std::move(reason), .set_data_aside = !has_lock(s) && !s.seen.is_leader()};
 }
 Plan give_way(const Situation& s) {
-  const std::string reason = "another node created the cluster meanwhile";
+  const std::string reason = "another node has created the cluster in the meantime";
   return {.actions = {exit_because(s, reason)}, .says = reason};
 }
 
@@ -217,8 +217,8 @@ Plan write_initialize(const Situation& s) {
 // Create-if-absent rather than Patroni's unconditional write: if anybody leads by now, ours is not the cluster.
 bool lease_must_be_taken(const Situation& s) { return !s.seen.is_leader(); }
 Plan take_lease(const Situation& s) {
-  if (asked_for_the_lock_already(s)) return {.says = "taking the leader lock of the new cluster", .keep_lease = true, .wake_at = s.memory.candidacy.asked_at + loop_wait(s)};
-  Plan plan = acquire(s, "taking the leader lock of the new cluster");
+  if (asked_for_the_lock_already(s)) return {.says = "acquiring the leader lock of the new cluster", .keep_lease = true, .wake_at = s.memory.candidacy.asked_at + loop_wait(s)};
+  Plan plan = acquire(s, "acquiring the leader lock of the new cluster");
   plan.actions.emplace_back(model::ActivateWatchdog{});
   return plan;
 }
@@ -240,24 +240,24 @@ Plan finish(const Situation& s) {
 Table no_data_table() {
   return {
       .name = "no-data",
-      .about = "A node without data creates the cluster, makes a copy, or waits for somebody to copy from.",
+      .about = "A node without data creates the cluster, takes a base backup, or waits for a member to copy from.",
       .verdicts =
           {
-              {"server-without-data", server_without_data, kill_server_without_data, "A server runs whose data directory is gone: kill it."},
-              {"lock-without-data", holder_without_data, release_without_data, "The lock holder's data is gone: give the lock back."},
-              {"data-inaccessible", data_is_inaccessible, report_inaccessible, "The data directory cannot be read: report it, touch nothing."},
-              {"wishes-without-data", server_is_asked_for, hand_over, "An operator asked for a new copy or a restart: it has its answer now, also in pause.", "wishes"},
-              {"empty-in-pause", in_pause, stay_empty, "In pause nothing is created."},
-              {"empty-in-maintenance", in_maintenance, stay_empty_in_maintenance, "An operator works on this member: its data directory is left to him."},
-              {"initialize-on-its-way", initialize_is_being_written, await_initialize, "Our claim to create the cluster is on its way to the store."},
-              {"claim-initialize", can_claim, claim, "Nobody has created the cluster and nobody leads: claim to create it."},
-              {"bootstrap-standby-cluster", claimed_standby_cluster, create_standby_cluster, "The claim is ours: copy the remote primary."},
-              {"bootstrap-cluster", claimed, create_cluster, "The claim is ours: create the cluster."},
-              {"copy-failed-lately", copy_failed_lately, wait_before_copy, "The last copy failed: wait a little longer each time."},
-              {"copy", has_clone_source, copy, "There is a leader: copy it, or a member that offers itself."},
-              {"copy-without-leader", can_copy_without_leader, copy_without_leader, "A method exists that needs no leader, such as a backup: use it."},
-              {"copy-remote-primary", is_first_of_empty_standby_cluster, copy_remote_primary, "No member that may lead this standby cluster has data: the first by name copies the remote primary."},
-              {"wait-for-leader", always, wait_for_leader, "Wait for somebody to copy from."},
+              {"server-without-data", server_without_data, kill_server_without_data, "The server is running, but its data directory is gone: kill the server."},
+              {"lock-without-data", holder_without_data, release_without_data, "The lock holder's data directory is gone: release the lock."},
+              {"data-inaccessible", data_is_inaccessible, report_inaccessible, "The data directory cannot be read: report that, and change nothing."},
+              {"wishes-without-data", server_is_asked_for, hand_over, "An operator requested a reinitialization or a restart: handle the request now, even if the cluster is paused.", "wishes"},
+              {"empty-in-pause", in_pause, stay_empty, "The cluster is paused: create nothing."},
+              {"empty-in-maintenance", in_maintenance, stay_empty_in_maintenance, "This member is in maintenance: leave its data directory to the operator."},
+              {"initialize-on-its-way", initialize_is_being_written, await_initialize, "This node's claim to create the cluster is being written to the store: wait."},
+              {"claim-initialize", can_claim, claim, "The cluster has not been created, and there is no leader: claim the right to create it."},
+              {"bootstrap-standby-cluster", claimed_standby_cluster, create_standby_cluster, "This node holds the claim to create the standby cluster: take a base backup of the remote primary."},
+              {"bootstrap-cluster", claimed, create_cluster, "This node holds the claim to create the cluster: create it."},
+              {"copy-failed-lately", copy_failed_lately, wait_before_copy, "The last base backup failed: wait before the next attempt, a little longer each time."},
+              {"copy", has_clone_source, copy, "There is a leader: take a base backup from it, or from a member tagged clonefrom."},
+              {"copy-without-leader", can_copy_without_leader, copy_without_leader, "A replica method that needs no leader is configured, such as a restore from backup: use it."},
+              {"copy-remote-primary", is_first_of_empty_standby_cluster, copy_remote_primary, "No candidate in this standby cluster has data: the first by name takes a base backup of the remote primary."},
+              {"wait-for-leader", always, wait_for_leader, "Wait for a member to take a base backup from."},
           },
   };
 }
@@ -265,20 +265,20 @@ Table no_data_table() {
 Table bootstrapping_table() {
   return {
       .name = "bootstrapping",
-      .about = "This node is creating the cluster; it holds no lease until the new system is ready.",
+      .about = "This node is creating the cluster. It holds no lease until the new server is ready.",
       .verdicts =
           {
-              {"cluster-created-elsewhere", somebody_was_faster, give_way, "Somebody else created the cluster meanwhile: set our data aside and exit."},
-              {"bootstrap-begins", not_begun, begin, "The task that creates the system has not run yet: start it."},
-              {"bootstrap-failed", creation_failed, clean_up, "The creation failed: withdraw the claim, set the data aside and exit."},
+              {"cluster-created-elsewhere", somebody_was_faster, give_way, "Another node has created the cluster in the meantime: rename this node's data directory, and exit."},
+              {"bootstrap-begins", not_begun, begin, "The task that creates the cluster has not run yet: start it."},
+              {"bootstrap-failed", creation_failed, clean_up, "The bootstrap failed: withdraw the claim, rename the data directory, and exit."},
               {"recovery-after-bootstrap", recovers_after_bootstrap, await_end_of_recovery, "The new server is still in recovery, as after a restore: wait for it."},
-              {"post-bootstrap", is_ready_for_users, create_users, "The new server runs: create users and run the site's script."},
-              {"bootstrap-without-watchdog", watchdog_is_missing, cancel_without_watchdog, "The watchdog is required and unusable: do not begin."},
+              {"post-bootstrap", is_ready_for_users, create_users, "The new server is running: create the users, and run the post_bootstrap script."},
+              {"bootstrap-without-watchdog", watchdog_is_missing, cancel_without_watchdog, "The watchdog is required but unusable: cancel the bootstrap."},
               {"new-system-id", system_id_is_missing, read_system_id, "Read the new system identifier."},
-              {"bootstrap-writes-on-their-way", is_being_written, await_writes, "The records of the new cluster are on their way to the store."},
+              {"bootstrap-writes-on-their-way", is_being_written, await_writes, "The records of the new cluster are being written to the store: wait."},
               {"write-new-system-id", initialize_must_be_written, write_initialize, "Write the system identifier and the configuration of the new cluster."},
-              {"take-the-lease", lease_must_be_taken, take_lease, "The new cluster is ready: its creator takes the leader lock."},
-              {"cluster-initialized", always, finish, "The creator leads the new cluster."},
+              {"take-the-lease", lease_must_be_taken, take_lease, "The new cluster is ready: acquire the leader lock."},
+              {"cluster-initialized", always, finish, "The bootstrap is finished, and this node is the leader of the new cluster."},
           },
   };
 }

@@ -210,7 +210,7 @@ bool is_unprotected(const Situation& s) {
 }
 bool became_unprotected(const Situation& s) { return is_unprotected(s) && !s.memory.primary.is_unprotected; }
 Plan note_unprotected(const Situation& s) {
-  return {.actions = {model::RecordEvent{"unprotected", {{"reason", "no synchronous standby: a commit is on this node alone"}}}},
+  return {.actions = {model::RecordEvent{"unprotected", {{"reason", "no synchronous standby: new commits exist only on this node"}}}},
           .memory = remembering(s, [&](Memory& memory) { memory.primary.is_unprotected = true; })};
 }
 bool became_protected(const Situation& s) { return !is_unprotected(s) && s.memory.primary.is_unprotected; }
@@ -228,17 +228,17 @@ Table epilogue_table() {
   for (const Rule& rule : reconnecting_duties()) duties.push_back(rule);
   for (const Rule& rule : replay_duties()) duties.push_back(rule);
   for (const Rule& rule : std::vector<Rule>{
-           {"adopted", adopted, welcome, "PostgreSQL was running already when the agent started: it is taken over as it is."},
-           {"sync-slots", slots_are_due, sync_slots, "Replication slots are compared with the members, once a loop_wait or when these change."},
-           {"publish-member", member_key_is_outdated, publish_member, "Our member key is out of date: write it; positions alone once a loop_wait."},
-           {"publish-member-soon", member_key_must_wait, publish_soon, "Our member key was written just now and is out of date again: in a moment."},
-           {"write-status", status_is_outdated, write_status, "The leader publishes its position and slots; positions alone once a loop_wait."},
-           {"unprotected", became_unprotected, note_unprotected, "Synchronous replication is asked for and no standby confirms: say so."},
-           {"protected-again", became_protected, note_protected, "A standby confirms commits again."},
+           {"adopted", adopted, welcome, "PostgreSQL was already running when the agent started: adopt it as it is."},
+           {"sync-slots", slots_are_due, sync_slots, "Reconcile the replication slots with the members, once per loop_wait and whenever the members change."},
+           {"publish-member", member_key_is_outdated, publish_member, "This node's member key is out of date: write it. If only WAL positions have changed, write it once per loop_wait."},
+           {"publish-member-soon", member_key_must_wait, publish_soon, "This node's member key was just written, and is out of date again: write it in a moment."},
+           {"write-status", status_is_outdated, write_status, "The leader publishes its WAL position and slots. If only positions have changed, it does so once per loop_wait."},
+           {"unprotected", became_unprotected, note_unprotected, "Synchronous mode is on, but there is no synchronous standby: record an event."},
+           {"protected-again", became_protected, note_protected, "There is a synchronous standby again."},
        }) {
     duties.push_back(rule);
   }
-  return {.name = "epilogue", .about = "Every look ends by telling the others what changed.", .duties = std::move(duties)};
+  return {.name = "epilogue", .about = "Every decision ends by telling the other members what has changed.", .duties = std::move(duties)};
 }
 
 }  // namespace matriarch::rules

@@ -53,7 +53,7 @@ bool asked_for_in_pause(const Situation& s) { return paused(s) && server_is_aske
 
 bool asked_for_in_maintenance(const Situation& s) { return stays_down_in_maintenance(s) && server_is_asked_for(s); }
 Plan leave_stopped(const Situation& s) {
-  Plan plan{.says = "postgres is not running: maintenance of this member" + to_text(s.seen.dynamic().maintenance.at(me(s)))};
+  Plan plan{.says = "postgres is not running: this member is in maintenance" + to_text(s.seen.dynamic().maintenance.at(me(s)))};
   if (s.seen.postgres.state != PostgresState::kStopped) plan.actions.emplace_back(model::SetStopped{});
   return plan;
 }
@@ -86,7 +86,7 @@ bool state_is_out_of_date(const Situation& s) {
   return state == PostgresState::kRunning || state == PostgresState::kStarting || state == PostgresState::kStopFailed;
 }
 Plan mark_crashed(const Situation& s) {
-  return {.actions = {model::MarkCrashed{}, model::RecordEvent{"postgres_died", {}}}, .says = "PostgreSQL is gone: reading its pg_control", .keep_lease = holds_lease(s), .needs = {.control_data = true}};
+  return {.actions = {model::MarkCrashed{}, model::RecordEvent{"postgres_died", {}}}, .says = "PostgreSQL has exited: reading pg_control", .keep_lease = holds_lease(s), .needs = {.control_data = true}};
 }
 
 bool control_is_unknown(const Situation& s) { return !s.seen.postgres.control; }
@@ -125,7 +125,7 @@ bool may_try_again(const Situation& s) {
 }
 bool waits_to_try_again(const Situation& s) { return may_try_again(s) && s.seen.now < s.memory.starts.retry_at; }
 Plan await_next_try(const Situation& s) {
-  return {.says = "the primary has moved too often lately: starting PostgreSQL here again", .keep_lease = true, .wake_at = s.memory.starts.retry_at};
+  return {.says = "the primary has changed too often recently: retrying the start of PostgreSQL on this node", .keep_lease = true, .wake_at = s.memory.starts.retry_at};
 }
 
 bool lost_its_start(const Situation& s) { return s.memory.starts.last_failed && !may_try_again(s) && (has_lock(s) || s.seen.is_leader()); }
@@ -146,7 +146,7 @@ bool own_key_while_down(const Situation& s) {
 }
 Plan bind_it(const Situation& s) {
   if (s.seen.lease.acquiring || asked_for_the_lock_already(s)) {
-    return {.says = "taking over the leader lock of an earlier run of this agent", .keep_lease = true, .wake_at = s.seen.now + Milliseconds(300)};
+    return {.says = "taking over the leader lock from a previous run of this agent", .keep_lease = true, .wake_at = s.seen.now + Milliseconds(300)};
   }
   return take_over_own_key(s);
 }
@@ -156,7 +156,7 @@ bool successor_is_ready(const Situation& s) {
 }
 Plan give_way(const Situation& s) {
   return {.actions = {model::SetRole{PostgresRole::kDemoted},
-                      model::ReleaseLease{.reason = "PostgreSQL died and a standby has everything that was confirmed"}},
+                      model::ReleaseLease{.reason = "PostgreSQL crashed, and a standby has all acknowledged commits"}},
           .says = "stopped PostgreSQL to fail over after a crash",
           .memory = remembering(s, [&](Memory& memory) {
             memory.starts.unresponsive_again = false;
@@ -170,7 +170,7 @@ bool successors_are_asked(const Situation& s) {
   return answer == Successors::Answer::kWait && s.seen.now < s.seen.peers_asked_at + kHandOverPatience;
 }
 Plan ask_successors(const Situation& s) {
-  return {.says = "PostgreSQL died: asking whether a standby has everything", .keep_lease = true,
+  return {.says = "PostgreSQL crashed: checking whether a standby can take over", .keep_lease = true,
           .needs = {.poll_peers = successors(s, false).ask},
           .wake_at = std::max(s.seen.now, s.seen.peers_asked_at) + kHandOverPatience};
 }
@@ -194,7 +194,7 @@ Plan start_in_place(const Situation& s) {
             .keep_lease = true};
   if (!s.seen.watchdog_active && !paused(s)) plan.actions.emplace(plan.actions.begin(), model::ActivateWatchdog{});
   if (sync_active(s) && changes_too_many(s) > 0) {
-    plan.notes.push_back(fmt::format("the primary has moved {} times within {} min: PostgreSQL is started here again, though a standby could take over",
+    plan.notes.push_back(fmt::format("the primary has changed {} times within {} min: restarting PostgreSQL on this node, although a standby could take over",
                                      s.seen.dynamic().failover_backoff_after + changes_too_many(s) - 1,
                                      std::chrono::duration_cast<std::chrono::minutes>(s.seen.dynamic().failover_window).count()));
   }
@@ -218,14 +218,14 @@ bool is_alone_with_unlogged_rows(const Situation& s) {
 }
 bool may_lead_as_it_was(const Situation& s) { return is_alone_with_unlogged_rows(s) && unlocked(s) && !holds_lease(s); }
 Plan take_lock_while_down(const Situation& s) {
-  const std::string says = "taking the leader lock before the start, so that the unlogged tables keep their rows";
+  const std::string says = "acquiring the leader lock before the start, so that unlogged tables keep their rows";
   if (s.seen.lease.acquiring || asked_for_the_lock_already(s)) return {.says = says, .keep_lease = true, .wake_at = s.seen.now + Milliseconds(300)};
   return acquire(s, says);
 }
 bool leads_as_it_was(const Situation& s) { return is_alone_with_unlogged_rows(s) && holds_lease(s); }
 Plan start_as_it_was(const Situation& s) {
   Plan plan = start_in_place(s);
-  plan.says = "starting as the primary that it was";
+  plan.says = "starting as the primary again";
   return plan;
 }
 
@@ -250,8 +250,7 @@ bool must_recover_first(const Situation& s) { return !holds_lease(s) && !s.seen.
 // As a standby it could not follow, and might not even start.
 bool waits_to_rewind_again(const Situation& s) { return rewind_failed_lately(s) && !holds_lease(s); }
 Plan stay_stopped(const Situation& s) {
-  return {.says = fmt::format("PostgreSQL stays stopped: this node diverged from {} and pg_rewind fails. Mend the cause, it is tried again every 30 s, or build "
-                              "the node anew (matriarch reinit). {}", leader_name(s), s.memory.comparison.failed_rewind.why),
+  return {.says = fmt::format("PostgreSQL stays stopped: this node has diverged from {}, and pg_rewind fails. Fix the cause (pg_rewind is retried every 30 s), or run `matriarch reinit`. {}", leader_name(s), s.memory.comparison.failed_rewind.why),
           .wake_at = s.memory.comparison.failed_rewind.again_at};
 }
 
@@ -274,7 +273,7 @@ bool leader_is_not_ready(const Situation& s) {
          !in_standby_cluster(s);
 }
 Plan await_leader(const Situation& s) {
-  return {.says = fmt::format("waiting for leader {} to be a primary before starting", leader_name(s)), .wake_at = end_of_waiting(s)};
+  return {.says = fmt::format("waiting for leader {} to become the primary before starting", leader_name(s)), .wake_at = end_of_waiting(s)};
 }
 
 // Nobody is streamed from before the comparison: not a leader that could not be asked, and not, while nobody leads, whoever was followed
@@ -312,52 +311,51 @@ Plan start_as_secondary(const Situation& s) { return start_as_standby(s, Postgre
 Table postgres_down_table() {
   std::vector<Rule> duties = comparison_duties_when_down();
   duties.insert(duties.begin(), {
-      {"comparison-due-before-start", comparison_is_due, want_it, "The node will have to be compared with whoever leads."},
+      {"comparison-due-before-start", comparison_is_due, want_it, "Remember that this node must be compared with the leader before it starts."},
   });
   return {
       .name = "postgres-down",
-      .about = "There is data, but no postmaster.",
+      .about = "This node has data, but PostgreSQL is not running.",
       .duties = std::move(duties),
       .verdicts =
           {
-              {"wishes-in-pause", asked_for_in_pause, hand_over, "In pause only an operator starts a stopped server, or replaces its data.", "wishes"},
-              {"holder-down-in-pause", holder_in_pause, drop_lock_in_pause, "In pause the lock holder's server was stopped by hand: drop the lock."},
-              {"wishes-during-manual-work", asked_for_during_manual_work, hand_over, "The operator who restores or upgrades the data asked for a restart or a new copy.", "wishes"},
-              {"manual-work", stays_down_for_manual_work, leave_to_operator, "The data directory holds a restore that has not ended, or pg_upgrade works on it: touch nothing, and do not lead."},
-              {"down-in-pause", stays_down_in_pause, mirror_stopped, "In pause a stopped server stays stopped."},
+              {"wishes-in-pause", asked_for_in_pause, hand_over, "The cluster is paused, and an operator asked to start this stopped server or to reinitialize it.", "wishes"},
+              {"holder-down-in-pause", holder_in_pause, drop_lock_in_pause, "The cluster is paused, and the lock holder's server was stopped manually: release the lock."},
+              {"wishes-during-manual-work", asked_for_during_manual_work, hand_over, "An operator is restoring or upgrading the data manually, and requested a restart or a reinitialization.", "wishes"},
+              {"manual-work", stays_down_for_manual_work, leave_to_operator, "The data directory holds an unfinished restore, or pg_upgrade is working on it: change nothing, and do not hold the lock."},
+              {"down-in-pause", stays_down_in_pause, mirror_stopped, "The cluster is paused: leave a stopped server stopped."},
               {"postmaster-died", state_is_out_of_date, mark_crashed,
-               "The postmaster is gone without having been stopped by us: note it and read pg_control."},
+               "The postmaster has exited, and the agent did not stop it: record that, and read pg_control."},
               {"pg-control-unreadable", holder_cannot_read_control, give_up_after_failed_start,
-               "The lock holder's server is down and its pg_control cannot be read for a ttl, and for 10 s at least: "
-               "give the lock back."},
+               "The lock holder's server is down, and pg_control has been unreadable for a ttl and at least 10 s: release the lock."},
               {"pg-control-unknown", control_is_needed, read_control, "Read pg_control first."},
               {"start-again-after-a-while", waits_to_try_again, await_next_try,
-               "The lock holder's server did not start, and the primary moved too often lately: try again here first."},
+               "The lock holder's server failed to start, and the primary has changed too often recently: retry on this node first."},
               {"start-failed-as-holder", lost_its_start, give_up_after_failed_start,
-               "The lock holder's server did not start: give the lock back."},
+               "The lock holder's server failed to start: release the lock."},
               {"own-key-while-down", own_key_while_down, bind_it,
-               "The leader key carries our name from an earlier run: bind it to our session."},
+               "The leader key has this node's name from a previous run of the agent: bind it to the current session."},
               {"lock-before-start", may_lead_as_it_was, take_lock_while_down,
-               "The only member has stopped cleanly as the primary, with rows in unlogged tables: take the lock before the start."},
+               "The cluster's only member was shut down cleanly as the primary, and has rows in unlogged tables: acquire the lock before the start."},
               stay_down_for_other_site_verdict(),
-              {"start-as-it-was", leads_as_it_was, start_as_it_was, "That member holds the lock: start it as the primary, which keeps those rows."},
+              {"start-as-it-was", leads_as_it_was, start_as_it_was, "The cluster's only member holds the lock: start it as the primary, so that unlogged tables keep their rows."},
               {"give-way-after-crash", successor_is_ready, give_way,
-               "The lock holder's server died and a standby has everything that was confirmed (or primary_start_timeout is 0): give way at once."},
-              {"ask-before-restart", successors_are_asked, ask_successors, "Ask, for half a second at most, whether a standby has everything."},
-              {"restart-in-place", crashed_as_primary, start_in_place, "The lock holder's server died: start it where it is, nothing is lost that way."},
+               "The lock holder's server has crashed, and a standby has every acknowledged commit (or primary_start_timeout is 0): step down at once."},
+              {"ask-before-restart", successors_are_asked, ask_successors, "The lock holder's server has crashed: check, for at most half a second, whether a standby can take over."},
+              {"restart-in-place", crashed_as_primary, start_in_place, "The lock holder's server has crashed: restart it on this node, which loses nothing."},
               {"start-read-only", holds_it_outside_standby_cluster, start_read_only, "The lock holder's server was not a primary, is not complete, or has to send its last WAL first (strict mode): start it as a standby."},
-              {"wishes-in-maintenance", asked_for_in_maintenance, hand_over, "The operator who works on this member asked for a restart or a new copy.", "wishes"},
-              {"down-in-maintenance", stays_down_in_maintenance, leave_stopped, "An operator works on this member: its stopped server stays stopped."},
-              {"reinitialize-while-down", new_copy_is_asked, hand_over, "An operator asked for a new copy of the leader.", "wishes"},
-              {"rewind-failed-lately", waits_to_rewind_again, stay_stopped, "pg_rewind failed though the leader is fine: leave the data alone and try again later."},
-              {"start-failed-lately", start_failed_lately, wait_before_start, "The last start failed: wait a little longer each time."},
-              {"crash-recovery", must_recover_first, single_user_recovery, "The server died, and its WAL does not tell how far it goes: recover it alone, so that it can be compared."},
+              {"wishes-in-maintenance", asked_for_in_maintenance, hand_over, "This member is in maintenance, and the operator requested a restart or a reinitialization.", "wishes"},
+              {"down-in-maintenance", stays_down_in_maintenance, leave_stopped, "This member is in maintenance: leave its stopped server stopped."},
+              {"reinitialize-while-down", new_copy_is_asked, hand_over, "An operator requested a reinitialization.", "wishes"},
+              {"rewind-failed-lately", waits_to_rewind_again, stay_stopped, "pg_rewind failed although the leader is healthy: leave the data alone, and try again later."},
+              {"start-failed-lately", start_failed_lately, wait_before_start, "The last start failed: wait before the next attempt, a little longer each time."},
+              {"crash-recovery", must_recover_first, single_user_recovery, "The server has crashed, and the end of its WAL cannot be determined: run crash recovery in single-user mode, so that it can be compared with the leader."},
               {"leader-not-a-primary-yet", leader_is_not_ready, await_leader, "The leader is not a primary yet, so there is nothing to compare with: wait 2 s."},
               {"comparison-before-start", waits_for_comparison, await_comparison, "Wait for the comparison with the leader."},
-              {"repair-before-start", repair_is_due, hand_over, "The node diverged: repair it before it starts.", "repair"},
-              {"start-standby-leader", holds_it, start_as_standby_leader, "The lock holder of a standby cluster starts as its leader."},
-              {"start-from-remote", standby_cluster_without_leader, follow_remote, "Nobody leads the standby cluster: follow the remote primary."},
-              {"start-standby", always, start_as_secondary, "Start as a standby of whoever leads."},
+              {"repair-before-start", repair_is_due, hand_over, "This node has diverged: repair it before it starts.", "repair"},
+              {"start-standby-leader", holds_it, start_as_standby_leader, "This node holds the lock of a standby cluster: start it as the standby leader."},
+              {"start-from-remote", standby_cluster_without_leader, follow_remote, "The standby cluster has no leader: follow the remote primary."},
+              {"start-standby", always, start_as_secondary, "Start PostgreSQL as a standby of the leader."},
           },
   };
 }

@@ -233,7 +233,7 @@ Plan note_crash_recovery(const Situation& s) {
               else forget_failures(memory);
               want_comparison(s, memory);  // what was compared before, if anything, was another end of WAL
             })};
-  if (task.result == TaskResult::kFailed) plan.notes.push_back("crash recovery failed, and is tried again: " + task.error);
+  if (task.result == TaskResult::kFailed) plan.notes.push_back("crash recovery failed, and will be retried: " + task.error);
   return plan;
 }
 
@@ -358,35 +358,35 @@ Table prologue_table() {
   std::vector<Rule> duties{
       {"leader-known", leader_is_known, remember_leader, "There is a leader: remember this view of the members."},
       {"leader-missing", leader_is_newly_missing, note_missing_leader,
-       "The leader has just gone: remember since when; answers of peers count only from here."},
-      {"request-new", request_is_new, note_request, "An operator has just asked for another leader: no candidate is refused for an answer from before."},
-      {"promotion-succeeded", promotion_succeeded, note_promotion, "The promotion ended well: a new timeline begins."},
+       "The leader has just disappeared: remember when. Only later answers from other members count."},
+      {"request-new", request_is_new, note_request, "An operator has just requested a new leader: remember when, so that no candidate is refused because of an earlier answer."},
+      {"promotion-succeeded", promotion_succeeded, note_promotion, "The promotion succeeded: a new timeline begins."},
       {"election-over", serves_without_promotion, forget_election,
-       "This node serves under the key that it has won: the election is forgotten."},
+       "This node is already the primary under the lock that it won: forget the election."},
       {"promotion-failed", promotion_failed, note_failed_promotion,
-       "The promotion failed: count it; after several the lease is given to somebody who can."},
-      {"bootstrap-step-ended", bootstrap_step_ended, note_bootstrap_step, "A step of the bootstrap ended: remember how."},
-      {"copy-ended", copy_ended, note_copy, "A copy ended: forget the divergence of the old data, or wait before the next attempt."},
-      {"start-failed", start_failed, note_failed_start, "PostgreSQL did not start: remember it and wait before the next attempt."},
+       "The promotion failed: count the failure. After several, the lease is released for another member."},
+      {"bootstrap-step-ended", bootstrap_step_ended, note_bootstrap_step, "A step of the bootstrap has ended: remember its result."},
+      {"copy-ended", copy_ended, note_copy, "A base backup has ended: forget the divergence of the old data or, after a failure, wait before the next attempt."},
+      {"start-failed", start_failed, note_failed_start, "PostgreSQL failed to start: remember that, and wait before the next attempt."},
       {"crash-recovery-ended", crash_recovery_ended, note_crash_recovery,
-       "Single-user recovery ended: now its end of WAL can be compared, or it is tried again."},
-      {"rewind-ended", rewind_ended, note_rewind, "pg_rewind ended: remember how."},
-      {"demotion-ended", demotion_ended, note_demotion, "This node was demoted: its history must be compared with the next leader's."},
-      {"came-up", came_up, note_recovery, "PostgreSQL runs: the attempts to bring it up are forgotten."},
-      {"timeline-moved", timeline_moved, note_timeline, "The standby is on another timeline than before: remember it."},
-      {"beat", beat_passed, note_position, "A loop_wait has passed: remember the position."},
-      {"keeps-up", keeps_up, note_keeping_up, "This standby has all that its leader published: remember how far it was."},
-      {"went-back", has_gone_back_since, note_what_it_had, "This member of the synchronous set has less than it had: remember how far it was (S10)."},
-      {"watchdog-not-needed", watchdog_is_not_needed, disable_watchdog, "Nothing here can take writes, and no lease is renewed: the watchdog sleeps."},
-      {"pause", in_pause, note_pause, "Maintenance mode is on: the watchdog sleeps."},
+       "Crash recovery in single-user mode has ended: compare the end of WAL with the leader or, after a failure, try again."},
+      {"rewind-ended", rewind_ended, note_rewind, "pg_rewind has ended: remember its result."},
+      {"demotion-ended", demotion_ended, note_demotion, "This node was demoted: its timeline must be compared with the next leader's."},
+      {"came-up", came_up, note_recovery, "PostgreSQL is running: forget the earlier attempts to start it."},
+      {"timeline-moved", timeline_moved, note_timeline, "This standby's timeline has changed: remember the new one."},
+      {"beat", beat_passed, note_position, "A loop_wait has passed: remember the WAL position."},
+      {"keeps-up", keeps_up, note_keeping_up, "This standby has reached the WAL position that the leader published: remember its position."},
+      {"went-back", has_gone_back_since, note_what_it_had, "This member of the synchronous set has less WAL than it had before: remember its earlier position (S10)."},
+      {"watchdog-not-needed", watchdog_is_not_needed, disable_watchdog, "This node cannot accept writes, and is renewing no lease: disable the watchdog."},
+      {"pause", in_pause, note_pause, "The cluster is paused: disable the watchdog."},
       {"pause-ended", leaves_pause, note_end_of_pause,
-       "Maintenance mode has ended: whatever was done by hand is found out first."},
+       "The pause has ended: first find out what was changed manually."},
   };
   for (const Rule& rule : maintenance_duties()) duties.push_back(rule);
   for (const Rule& rule : predecessor_duties()) duties.push_back(rule);
   for (const Rule& rule : completeness_duties()) duties.push_back(rule);
   for (const Rule& rule : slot_copying_duties()) duties.push_back(rule);
-  return {.name = "prologue", .about = "Every look begins by noting what changed since the last one.", .duties = std::move(duties)};
+  return {.name = "prologue", .about = "Every decision begins by recording what has changed since the previous one.", .duties = std::move(duties)};
 }
 
 }  // namespace matriarch::rules

@@ -29,9 +29,9 @@ bool still_confirms_commits(const Situation& s) {
 bool shutting_down(const Situation& s) { return s.seen.shutting_down; }
 // The agent stops PostgreSQL and gives the lease back in order; until then the lease is kept, and lost is lost.
 Plan keep_order_of_shutdown(const Situation& s) {
-  const model::Exit end{.code = 0, .reason = "stopping as asked"};
+  const model::Exit end{.code = 0, .reason = "a shutdown was requested"};
   if (!paused(s) && may_write(s) && !holds_lease(s) && (had_a_lease(s) || another_holds_the_lock(s))) {
-    return {.actions = {model::FencePostgres{"the lease ended during the shutdown"}, end}, .says = "shutting down without the lease"};
+    return {.actions = {model::FencePostgres{"the lease expired during the shutdown"}, end}, .says = "shutting down without the lease"};
   }
   return {.actions = {end}, .says = "shutting down", .keep_lease = holds_lease(s)};
 }
@@ -46,7 +46,7 @@ bool unidentified_primary_without_lease(const Situation& s) {
   return !paused(s) && may_write(s) && !s.memory.bootstrap && is_gone && is_not_identified(s);
 }
 Plan fence_unidentified(const Situation&) {
-  return {.actions = {model::FencePostgres{"a primary without the lease, whose data is not identified"}},
+  return {.actions = {model::FencePostgres{"this primary has lost the lease, and its data is not identified as this cluster's"}},
           .says = "demoting self because I do not have the lock and I was a leader"};
 }
 
@@ -126,47 +126,47 @@ bool postgres_is_down(const Situation& s) { return !s.seen.postgres.is_running; 
 Table situation_table() {
   std::vector<Rule> duties = failsafe_duties();
   for (const auto& more : {old_primary_duties(), suspicion_duties(), cut_duties()}) duties.insert(duties.end(), more.begin(), more.end());
-  duties.push_back({"other-data-in-pause", other_data_in_pause, warn_of_other_data, "In pause the data directory belongs to another cluster: warn."});
+  duties.push_back({"other-data-in-pause", other_data_in_pause, warn_of_other_data, "The cluster is paused, and the data directory belongs to another cluster: log a warning."});
   for (const Rule& rule : failed_promotion_duties()) duties.push_back(rule);
   for (const Rule& rule : deadline_duties()) duties.push_back(rule);
   return {
       .name = "situation",
-      .about = "Which table decides.",
+      .about = "These rules choose the table that makes the decision.",
       .duties = std::move(duties),
       .verdicts =
           {
               deposed_verdict(),
               cut_off_verdict(),
               {"leave-sync-before-stop", still_confirms_commits, leave_sync,
-               "The agent was asked to stop and commits wait for this standby: ask the primary for its release first."},
+               "The agent was asked to stop, and commits wait for this standby: first ask the primary to remove it from the synchronous set."},
               {"shutting-down", shutting_down, keep_order_of_shutdown,
-               "The agent was asked to stop: keep the lease until PostgreSQL is down; a primary without it is killed."},
-              {"store-unreachable", store_is_unreachable, hand_over, "The store does not answer.", "store-unreachable"},
+               "The agent was asked to stop: keep the lease until PostgreSQL is down. A primary without the lease is killed."},
+              {"store-unreachable", store_is_unreachable, hand_over, "The store is unreachable.", "store-unreachable"},
               overdue_promotion_verdict(),
               overdue_preparation_verdict(),
               lingering_preparation_verdict(),
               failover_past_holder_verdict(),
-              {"task-running", task_runs, hand_over, "A task occupies the server.", "task-running"},
+              {"task-running", task_runs, hand_over, "A task is running on the server.", "task-running"},
               {"unidentified-primary", unidentified_primary_without_lease, fence_unidentified,
-               "A primary has lost the lease and its data is not identified: kill it first (S15)."},
-              {"starting", is_starting_as_holder, hand_over, "PostgreSQL of the lock holder is still starting.", "starting"},
+               "This primary has lost the lease, and its data is not identified as this cluster's: kill it first (S15)."},
+              {"starting", is_starting_as_holder, hand_over, "The lock holder's PostgreSQL server is still starting.", "starting"},
               {"bootstrapping", is_bootstrapping, hand_over, "This node is creating the cluster.", "bootstrapping"},
               {"no-data", has_no_data, hand_over, "The data directory is empty or cannot be read.", "no-data"},
-              {"reinitialize-unreadable", replaces_unreadable, hand_over, "There is data without a valid system identifier, and an operator asked for a new copy.", "wishes"},
+              {"reinitialize-unreadable", replaces_unreadable, hand_over, "The data directory has no valid system identifier, and an operator requested a reinitialization.", "wishes"},
               {"system-id-unreadable", system_id_is_unreadable, read_system_id,
-               "There is data without a valid system identifier: touch nothing."},
+               "The data directory has no valid system identifier: change nothing."},
               {"other-data-with-lock-in-pause", other_data_with_lock_in_pause, give_lock_of_other_data_back,
-               "In pause, with the lock, but the data belongs to another cluster: give the lock back."},
+               "The cluster is paused, and this node holds the lock, but its data belongs to another cluster: release the lock."},
               {"other-data", other_data, refuse_other_data, "The data belongs to another cluster: stop and exit (S12)."},
               {"replica-in-uninitialised-store", replica_in_uninitialised_store, refuse_to_begin_with_replica,
-               "The store knows nothing and this server is a standby: the primary must come first."},
-              {"initialize-being-written", initialize_is_being_written, await_initialize, "The system identifier is on its way to the store."},
+               "The store is uninitialized, and this server is a standby: exit, because the primary must be started first."},
+              {"initialize-being-written", initialize_is_being_written, await_initialize, "The system identifier is being written to the store: wait."},
               {"store-uninitialised", store_is_uninitialised, write_initialize,
-               "The store knows nothing of the data this node has: write its system identifier."},
-              {"postgres-down", postgres_is_down, hand_over, "There is data, but no postmaster.", "postgres-down"},
+               "The store is uninitialized, and this node has data: write its system identifier."},
+              {"postgres-down", postgres_is_down, hand_over, "This node has data, but PostgreSQL is not running.", "postgres-down"},
               lost_shared_memory_verdict(),
               no_processes_verdict(),
-              {"leaderless", unlocked, hand_over, "Nobody holds the leader lock.", "leaderless"},
+              {"leaderless", unlocked, hand_over, "No member holds the leader lock.", "leaderless"},
               {"lock-is-mine", has_lock, hand_over, "This node holds the leader lock.", "leader"},
               {"lock-is-not-mine", always, hand_over, "Another node holds the leader lock.", "follower"},
           },

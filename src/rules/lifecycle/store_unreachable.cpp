@@ -48,7 +48,7 @@ Plan go_on_creating(const Situation&) { return {.says = kNotAccessible}; }
 
 bool writes_without_lease(const Situation& s) { return may_write(s) && (!holds_lease(s) || s.seen.now >= last_moment_to_fence(s)); }
 Plan fence(const Situation&) {
-  return {.actions = {model::FencePostgres{"the lease ended while the store is not accessible"}}, .says = kDemoted};
+  return {.actions = {model::FencePostgres{"the lease expired while the store was unreachable"}}, .says = kDemoted};
 }
 
 // ---- failsafe ------------------------------------------------------------------------------------------------------
@@ -85,7 +85,7 @@ Plan stop_within_lease(const Situation& s) {
 
 bool lease_still_runs(const Situation& s) { return holds_lease(s); }
 Plan serve_on(const Situation& s) {
-  return {.says = fmt::format("{}, the lease still runs", kNotAccessible),
+  return {.says = fmt::format("{}, but the lease is still valid", kNotAccessible),
           .keep_lease = true,
           .wake_at = last_moment_to_stop(s)};
 }
@@ -110,7 +110,7 @@ bool writes_without_lease_unseen(const Situation& s) {
   return !paused(s) && may_write(s) && !s.seen.is_leader() && had_a_lease(s);
 }
 Plan fence_unseen(const Situation&) {
-  return {.actions = {model::FencePostgres{"a primary without a lease"}}, .says = "demoting self because I do not have the lock and I was a leader"};
+  return {.actions = {model::FencePostgres{"this primary has no lease"}}, .says = "demoting self because I do not have the lock and I was a leader"};
 }
 Plan read_the_store(const Situation& s) {
   return {.says = "Can not get cluster from dcs", .keep_lease = s.seen.is_leader(), .needs = {.linearizable_view = true}};
@@ -121,20 +121,20 @@ Plan read_the_store(const Situation& s) {
 Table store_unreachable_table() {
   return {
       .name = "store-unreachable",
-      .about = "The store does not answer: what was granted still runs, and ends in time.",
+      .about = "The store is unreachable. The lease remains valid for a while, and a primary stops before it expires.",
       .verdicts =
           {
-              {"paused-without-store", in_pause, change_nothing, "In pause nothing is changed."},
-              {"fence-under-way", is_being_fenced, await_fence, "PostgreSQL is being killed already."},
+              {"paused-without-store", in_pause, change_nothing, "The cluster is paused: change nothing."},
+              {"fence-under-way", is_being_fenced, await_fence, "PostgreSQL is already being killed."},
               {"creating-without-store", is_creating_the_cluster, go_on_creating, "The cluster is being created: no lease is needed yet."},
-              {"lease-ended-without-store", writes_without_lease, fence, "A primary has no time left on its lease: kill it before the lease ends (S2)."},
-              {"failsafe", goes_on_by_consent, serve_by_consent, "A primary goes on because every member has just agreed (S14)."},
-              {"stopping-without-store", is_stopping_already, await_stop, "The stop is under way; what is left of it at the end is killed."},
-              {"cancel-task-without-store", task_is_in_the_way, cancel_task, "The lease runs out while a task owns the server: cancel it to be able to stop."},
-              {"stop-within-lease", must_stop_now, stop_within_lease, "The lease runs out: stop PostgreSQL in an orderly way while it is still ours."},
-              {"lease-still-runs", lease_still_runs, serve_on, "The lease still runs: go on, a short outage of the store is a non-event."},
-              {"read-only-without-store", was_demoted, start_read_only, "What was a primary is started as a standby of nobody, to be read."},
-              {"wait-for-store", always, wait_for_store, "A standby, or no server: nothing to do until the store answers."},
+              {"lease-ended-without-store", writes_without_lease, fence, "This primary's lease is about to expire: kill the server before it does (S2)."},
+              {"failsafe", goes_on_by_consent, serve_by_consent, "This primary keeps running in failsafe mode, because every member has just accepted it (S14)."},
+              {"stopping-without-store", is_stopping_already, await_stop, "The shutdown is in progress. Whatever still runs when the lease is about to expire is killed."},
+              {"cancel-task-without-store", task_is_in_the_way, cancel_task, "The lease is expiring while a task controls the server: cancel the task, so that the server can be stopped."},
+              {"stop-within-lease", must_stop_now, stop_within_lease, "The lease is expiring: stop PostgreSQL cleanly while the lease is still valid."},
+              {"lease-still-runs", lease_still_runs, serve_on, "The lease is still valid: keep serving. A short outage of the store has no effect."},
+              {"read-only-without-store", was_demoted, start_read_only, "Start the former primary as a standby without an upstream server, so that it can be read."},
+              {"wait-for-store", always, wait_for_store, "This node is a standby, or its server is not running: wait for the store."},
           },
   };
 }
@@ -142,11 +142,11 @@ Table store_unreachable_table() {
 Table no_view_table() {
   return {
       .name = "no-view",
-      .about = "The store was never read since the agent started.",
+      .about = "The store has not been read since the agent started.",
       .verdicts =
           {
-              {"lost-lease-before-first-view", writes_without_lease_unseen, fence_unseen, "A primary whose lease is definitely gone is killed."},
-              {"first-view", always, read_the_store, "Read the store; a lease that an earlier agent of this node left behind is kept."},
+              {"lost-lease-before-first-view", writes_without_lease_unseen, fence_unseen, "This primary has definitely lost its lease: kill it."},
+              {"first-view", always, read_the_store, "Read the store. Keep any lease that this node's previous agent left behind."},
           },
   };
 }

@@ -82,8 +82,8 @@ bool launch_is_stuck(const Situation& s) {
   return holds_lease(s) && launches && !s.seen.task->cancelled && !s.seen.postgres.is_running && s.seen.now >= s.seen.task->started_at + limit;
 }
 Plan give_up_launch(const Situation&) {
-  return {.actions = {model::CancelTask{}, model::ReleaseLease{.reason = "PostgreSQL cannot be launched"}},
-          .says = "removed leader key because PostgreSQL cannot be launched"};
+  return {.actions = {model::CancelTask{}, model::ReleaseLease{.reason = "PostgreSQL could not be launched"}},
+          .says = "removed leader key because PostgreSQL could not be launched"};
 }
 
 bool is_refused_for_now(const OperatorWish& wish) {
@@ -112,29 +112,29 @@ Plan let_it_run(const Situation& s) { return {.says = fmt::format("{} in progres
 Table task_running_table() {
   return {
       .name = "task-running",
-      .about = "A task occupies the server: the lease goes on, or the task is pre-empted.",
+      .about = "A task is running on the server. The lease is kept meanwhile, unless the task has to be interrupted.",
       .duties =
           {
-              {"ask-who-could-take-over", must_ask_successors, ask_successors, "Crash recovery takes too long: ask whether somebody else could lead."},
+              {"ask-who-could-take-over", must_ask_successors, ask_successors, "Crash recovery is taking too long: check whether another member could be promoted."},
               stalled_task_duty(),
-              {"busy", wishes_must_wait, refuse_wishes, "An operator's request needs the server, which is busy: say with what."},
+              {"busy", wishes_must_wait, refuse_wishes, "An operator's request needs the server, which is busy: refuse the request, and name the running task."},
           },
       .verdicts =
           {
-              {"fence-in-progress", is_being_fenced, await_fence, "PostgreSQL is being killed already."},
+              {"fence-in-progress", is_being_fenced, await_fence, "PostgreSQL is already being killed."},
               {"lost-lock-during-task", lost_while_writing, pre_empt,
-               "The lease was lost while the server writes or is about to: kill everything at once (S15)."},
+               "The lease was lost while the server accepts writes or is about to: kill all its processes at once (S15)."},
               {"lost-lock-before-promote", lost_before_promotion, cancel_promotion, "The lease was lost before the promote signal: cancel the promotion (S4)."},
               {"lost-lock-before-start", lost_before_start, cancel_start, "The lease was lost before the primary was launched: cancel its start."},
               {"crash-recovery-too-long", give_up_recovery, end_recovery,
-               "Crash recovery of the lock holder takes too long and somebody else can lead: give the lease back."},
-              {"launch-stuck", launch_is_stuck, give_up_launch, "The lock holder's server has not even been launched within primary_start_timeout: give the lock back."},
+               "The lock holder's crash recovery is taking too long, and another member can be promoted: release the lease."},
+              {"launch-stuck", launch_is_stuck, give_up_launch, "The lock holder's server could not even be launched within primary_start_timeout: release the lock."},
               stalled_task_verdict(),
               overdue_task_verdict(),
               overdue_repair_verdict(),
-              {"make-room-for-reinitialize", forced_reinitialize, make_room, "A reinitialization by force takes the server from the running task."},
-              {"lease-during-task", holder, keep_lease_meanwhile, "The lock holder's task goes on under its lease."},
-              {"task-in-progress", always, let_it_run, "The task goes on."},
+              {"make-room-for-reinitialize", forced_reinitialize, make_room, "A forced reinitialization was requested: cancel the running task."},
+              {"lease-during-task", holder, keep_lease_meanwhile, "The lock holder's task continues, and the lease is renewed."},
+              {"task-in-progress", always, let_it_run, "The task continues."},
           },
   };
 }

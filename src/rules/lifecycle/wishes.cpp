@@ -60,7 +60,7 @@ const model::RestartConditions& conditions(const Situation& s) {
 
 bool nothing_to_restart(const Situation& s) { return s.seen.postgres.data_directory != model::DataDirectory::kPresent; }
 Plan refuse_without_data(const Situation& s) {
-  Plan plan{.says = "there is no data to restart PostgreSQL with"};
+  Plan plan{.says = "cannot restart PostgreSQL: this node has no data"};
   if (const OperatorWish* wish = wish_of(s, Kind::kRestart)) plan.actions.emplace_back(model::AnswerWish{wish->id, 503, "restart failed: this node has no data"});
   return plan;
 }
@@ -161,27 +161,27 @@ Plan serve_as_sync_again(const Situation& s) {
 
 std::vector<Rule> wish_duties() {
   return {
-      {"reload-answered", reload_is_asked, answer_reload, "A reload was asked for: it is done at once."},
-      {"unschedule-restart", unschedule_is_asked, unschedule, "A scheduled restart is to be dropped."},
-      {"schedule-restart", schedule_is_asked, schedule, "A restart is to be done later: remember it, one at a time."},
-      {"restart-overtaken", schedule_is_overtaken, forget_overtaken, "PostgreSQL was restarted meanwhile: the scheduled restart is needless."},
+      {"reload-answered", reload_is_asked, answer_reload, "A reload was requested: do it at once."},
+      {"unschedule-restart", unschedule_is_asked, unschedule, "An operator cancelled the scheduled restart: drop it."},
+      {"schedule-restart", schedule_is_asked, schedule, "An operator scheduled a restart: remember it. Only one restart can be scheduled at a time."},
+      {"restart-overtaken", schedule_is_overtaken, forget_overtaken, "PostgreSQL has been restarted in the meantime: drop the scheduled restart."},
       {"restart-stale", schedule_is_stale, forget_stale, "The time of the scheduled restart was missed: drop it and record that."},
-      {"restart-ahead", schedule_is_ahead, await_schedule, "A restart is scheduled: look again when it is time."},
-      {"sync-duty-resumed", release_is_not_needed, serve_as_sync_again, "The restart is over: this standby may be synchronous again."},
+      {"restart-ahead", schedule_is_ahead, await_schedule, "A restart is scheduled: check again when it is due."},
+      {"sync-duty-resumed", release_is_not_needed, serve_as_sync_again, "The restart has finished: this standby may become synchronous again."},
   };
 }
 
 Table wishes_table() {
   return {
       .name = "wishes",
-      .about = "An operator asked this node for something that needs the server.",
+      .about = "An operator requested a restart or a reinitialization of this node.",
       .verdicts =
           {
-              {"reinitialize-refused", reinitialize_is_impossible, refuse_reinitialize, "A primary, or a node without a leader to copy, is not reinitialized (S18)."},
-              {"reinitialize", reinitialize_is_asked, reinitialize, "Make a new copy of the leader; the leader of a standby cluster copies the remote server."},
-              {"nothing-to-restart", nothing_to_restart, refuse_without_data, "There is no data directory: a restart is refused."},
-              {"restart-refused", restart_is_filtered_out, refuse_restart, "The conditions the operator gave do not hold."},
-              {"leave-sync-before-restart", must_leave_sync_first, leave_sync, "Commits wait for this standby: ask the primary for its release first."},
+              {"reinitialize-refused", reinitialize_is_impossible, refuse_reinitialize, "This node is the leader, or there is no leader to copy from: refuse the reinitialization (S18)."},
+              {"reinitialize", reinitialize_is_asked, reinitialize, "Take a new base backup of the leader. The leader of a standby cluster takes it from the remote server."},
+              {"nothing-to-restart", nothing_to_restart, refuse_without_data, "There is no data directory: refuse the restart."},
+              {"restart-refused", restart_is_filtered_out, refuse_restart, "The conditions of the restart are not satisfied: refuse it."},
+              {"leave-sync-before-restart", must_leave_sync_first, leave_sync, "Commits wait for this standby: first ask the primary to remove it from the synchronous set."},
               {"restart", always, restart, "Restart PostgreSQL."},
           },
   };

@@ -125,9 +125,9 @@ Plan extend_by_consent(const Situation& s) {
 
 std::vector<Rule> failsafe_duties() {
   return {
-      {"failsafe-in-time", may_need_consent, look_in_time, "With failsafe mode, look again when half of the lease has passed without a renewal."},
-      {"failsafe-round-due", round_is_due, ask_everybody, "The lease runs short: ask every member to agree that this primary goes on."},
-      {"failsafe-agreed", all_agreed, extend_by_consent, "Every member agreed: the lease counts from the moment the round was sent (S14)."},
+      {"failsafe-in-time", may_need_consent, look_in_time, "failsafe_mode is on: check again when half of the lease has passed without a renewal."},
+      {"failsafe-round-due", round_is_due, ask_everybody, "The lease is running short: ask every member to accept that this primary keeps running."},
+      {"failsafe-agreed", all_agreed, extend_by_consent, "Every member has accepted: extend the lease, counting from when the requests were sent (S14)."},
   };
 }
 

@@ -65,12 +65,12 @@ Plan end_maintenance(const Situation& s) {
   if (settings.pause && settings.pause_note.is_over(now)) {
     document.erase("pause");
     ours.erase("pause");
-    plan.notes.push_back("the maintenance" + to_text(settings.pause_note) + " is over: automatic failover is on again");
+    plan.notes.push_back("automatic failover is on again after the pause" + to_text(settings.pause_note));
   }
   for (const auto& [name, note] : settings.maintenance) {
     if (!note.is_over(now) && !(name == me(s) && drained_host_has_booted(s))) continue;
     members.erase(name.text);
-    plan.notes.push_back(fmt::format("the maintenance of {}{} is over", name, to_text(note)));
+    plan.notes.push_back(fmt::format("ended the maintenance of {}{}", name, to_text(note)));
   }
   put_back(ours, "maintenance", std::move(members));
   put_back(document, "matriarch", std::move(ours));
@@ -184,10 +184,10 @@ bool stays_down_for_manual_work(const Situation& s) {
 bool stays_down(const Situation& s) { return stays_down_in_pause(s) || stays_down_in_maintenance(s) || stays_down_for_manual_work(s); }
 
 std::vector<Rule> maintenance_duties() {
-  return {{"maintenance-over", maintenance_is_over, end_maintenance, "The time that was announced for a maintenance has come, or this host has booted since `drain`: end it in the configuration."},
-          {"start-owed", owed_start_changed, note_owed_start, "Remember whether the agent itself stopped the server, for a switchover or a rewind: only that one is started in a pause."},
-          {"primary-lost-in-pause", primary_is_lost_in_pause, remember_paused_primary, "The leader of a pause has gone without a word: name it in the configuration, for agents that are restarted (S13)."},
-          {"paused-primary-replaced", somebody_leads_again, forget_paused_primary, "Somebody serves as primary again: the one that was lost in a pause is forgotten."}};
+  return {{"maintenance-over", maintenance_is_over, end_maintenance, "A pause or maintenance has reached its announced end, or this host has rebooted since `drain`: end it in the configuration."},
+          {"start-owed", owed_start_changed, note_owed_start, "Remember whether the agent itself stopped the server, for a switchover or a rewind. Only such a server is started while the cluster is paused."},
+          {"primary-lost-in-pause", primary_is_lost_in_pause, remember_paused_primary, "The leader disappeared during a pause: record its name in the configuration, for agents that are restarted (S13)."},
+          {"paused-primary-replaced", somebody_leads_again, forget_paused_primary, "There is a serving primary again: forget the one that disappeared during a pause."}};
 }
 
 }  // namespace matriarch::rules

@@ -40,8 +40,8 @@ bool holds_of_all(const Situation& s, const auto& holds) {
   return sync_active(s) && names.size() > 1 && std::ranges::all_of(names, holds);
 }
 
-// The probes go to the member's API, which may have a network of its own. Where applications' rows do not get here, no
-// WAL is written that could tell.
+// The probes go to the member's API, which may be on a separate network. If the applications' rows do not reach this
+// server, no WAL is written that could confirm the loss.
 bool wal_fares_no_better(const Situation& s, const model::MemberName& name) {
   const auto& node = s.seen.postgres;
   if (sender_to(s, name)->flush < node.lsn) return node.commits_hang_since != model::Instant{};
@@ -90,7 +90,7 @@ bool large_packets_are_lost(const Situation& s) {
 
 Rule large_packets_duty() {
   return {"probe-large-packets", probes_are_due, send_probes,
-          "Send each standby a packet of full size: every 10 s, and at once when commits wait or one was lost."};
+          "Send each standby a full-size packet: every 10 s, and at once when commits hang or such a packet was lost."};
 }
 
 }  // namespace matriarch::rules

@@ -9,15 +9,15 @@ using model::Instant;
 using model::Memory;
 using model::Milliseconds;
 
-// Commits must not hang on a standby that is stopped or restarted: it asks the primary for its release first.
+// Commits must not hang on a standby that is stopped or restarted, so it first asks the primary to release it.
 bool is_waited_for(const Situation& s) {
   const auto& sync = cluster(s).sync;
   return sync_active(s) && s.seen.postgres.is_running && !holds_lease(s) && !my_tags(s).nosync() &&
          cluster(s).is_led_by(sync.leader) && sync.is_voter(me(s));
 }
 
-// The primary takes a standby off the record first and off its own list after that (S9): commits wait for it a little
-// longer.
+// The primary removes a standby from /sync first, and from synchronous_standby_names after that (S9), so commits wait
+// for the standby a little longer.
 constexpr Milliseconds kNamesFollowWithin{1000};
 
 }  // namespace

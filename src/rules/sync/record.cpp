@@ -18,8 +18,9 @@ std::set<MemberName> others_of(const SyncKey& sync, const MemberName& self) {
   return others;
 }
 
-// Leaves out the synchronous standbys that lack some of this node's WAL. A commit that waited for two of them may have
-// reached only this one, which shows it from its promotion on. A failover to the other would take it back.
+// Leaves out the synchronous standbys that lack some of this node's WAL. A commit that waited for two standbys may have
+// reached only this one, and becomes visible here with the promotion. A later failover to the other standby would lose
+// it.
 std::set<MemberName> without_those_behind(const Situation& s, std::set<MemberName> voters) {
   if (cluster(s).sync.leader == me(s) || votes_are_counted(s)) return voters;
   std::erase_if(voters, [&](const MemberName& name) {
@@ -30,8 +31,8 @@ std::set<MemberName> without_those_behind(const Situation& s, std::set<MemberNam
   return voters;
 }
 
-// A fence can go once the member is a standby on this primary's timeline, which only a server that was started anew
-// gets to. Where nobody will take over any more, or the member will not return, the end of its lease has to do.
+// A fence can be lifted once the member is a standby on this primary's timeline, which only a restarted server can be.
+// If no fast failover will happen any more, or the member will not return, the expiry of its lease has to suffice.
 bool needs_no_fence(const Situation& s, const MemberName& name) {
   const model::Member* member = cluster(s).find(name);
   if (member != nullptr && succession::is_standby_on(*member, s.seen.postgres.timeline)) return true;
@@ -44,9 +45,9 @@ bool needs_no_fence(const Situation& s, const MemberName& name) {
 
 }  // namespace
 
-// Where votes are counted, leader and standbys together stay the same set, and this node becomes its leader. Otherwise
-// the record names no standby, since only this node is sure to have what is confirmed from now on. In strict mode
-// commits wait for standbys, so those that are not behind stay.
+// If votes are counted, leader and standbys together remain the same set, and this node becomes its leader. Otherwise
+// the record names no standby, since only this node is sure to have the commits acknowledged from now on. In strict
+// mode commits wait for standbys, so those that are not behind stay in the record.
 SyncPlan sync_plan(const Situation& s) {
   const std::set<MemberName> others = others_of(cluster(s).sync, me(s));
   if (votes_are_counted(s) && !voters_lack_own_wal(s)) return {.voters = others, .quorum = cluster(s).sync.quorum};
@@ -59,7 +60,7 @@ model::WriteSync own_record(const Situation& s, const std::set<MemberName>& vote
   model::WriteSync record{
       .leader = me(s), .voters = voters, .quorum = quorum, .expected = now.revision, .fenced = now.fenced};
   record.fenced.erase(me(s));
-  if (holds_lease(s)) record.fenced.erase(now.leader);  // a seal that came to nothing: that leader's lease has ended
+  if (holds_lease(s)) record.fenced.erase(now.leader);  // an unused seal: that leader's lease has expired
   if (!s.seen.postgres.is_primary) return record;
   std::erase_if(record.fenced, [&](const MemberName& name) { return needs_no_fence(s, name); });
   if (!voters.empty() && succession::why_no_offer(cluster(s), s.seen.dynamic()).empty())

@@ -12,10 +12,10 @@ struct SyncPlan {
 };
 SyncPlan sync_plan(const Situation& s);
 
-// The record with this node as the leader. Every write carries the fences along that are still needed, and that of a
-// primary has its offer of a take-over.
+// The record with this node as the leader. Every write keeps the fences that are still needed, and a primary's write
+// includes its offer of a fast failover.
 model::WriteSync own_record(const Situation& s, const std::set<model::MemberName>& voters, int quorum);
-// The present record, whoever leads, with one member's fence set or lifted.
+// The current record, whichever member is the leader, with one member's fence set or lifted.
 model::WriteSync record_with_fence(const Situation& s, const model::MemberName& member, bool is_fenced);
 
 }  // namespace matriarch::rules

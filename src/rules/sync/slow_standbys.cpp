@@ -21,7 +21,8 @@ int recent_moves(const Situation& s) {
   return s.seen.now < s.memory.sync.moved_for_speed_at + 1h ? s.memory.sync.moves_for_speed : 0;
 }
 
-// Bursts may favour the standbys in turn. Little is lost by waiting: a failover also prefers the faster one.
+// Bursts of load may favour each standby in turn. Waiting costs little, since a failover also prefers the faster
+// standby.
 model::Milliseconds patience_with_slow_standby(const Situation& s) {
   constexpr std::array<model::Milliseconds, 3> kAfterMoves{10s, 2min, 20min};
   return kAfterMoves.at(std::min(static_cast<std::size_t>(recent_moves(s)), kAfterMoves.size() - 1));
@@ -50,9 +51,10 @@ Plan compare_speeds(const Situation& s) {
     sync.moves_for_speed = recent_moves(s) + 1;
     sync.moved_for_speed_at = s.seen.now;
     const std::int64_t seconds = cluster(s).find(name)->notes.replay_seconds;
-    plan.notes.push_back(fmt::format(
-        "{} needs at least {} s to replay its WAL: a faster standby becomes synchronous, if priorities and sites allow",
-        name, seconds));
+    plan.notes.push_back(
+        fmt::format("{} needs at least {} s to replay its WAL: a faster standby will become synchronous, if priorities "
+                    "and sites allow",
+                    name, seconds));
     plan.actions.emplace_back(model::RecordEvent{"standby_slow", {{"standby", name.text}, {"seconds", seconds}}});
   }
   plan.memory = remembering(s, [&](model::Memory& memory) { memory.sync = std::move(sync); });
@@ -67,8 +69,8 @@ bool is_too_slow(const Situation& s, const model::MemberName& name) {
 
 Rule slow_standbys_duty() {
   return {"standby-replays-slowly", speeds_must_be_compared, compare_speeds,
-          "A synchronous standby replays clearly slower than another standby: after 10 s prefer the other, and wait "
-          "longer before the next such change."};
+          "A synchronous standby replays clearly more slowly than another standby: after 10 s, prefer the faster one. "
+          "Wait longer before the next such change."};
 }
 
 }  // namespace matriarch::rules

@@ -5,7 +5,7 @@
 
 namespace matriarch::rules {
 
-// A standby that is synchronous already must have been slow for a while.
+// A standby that is already synchronous counts as too slow only after it has been slow for a while.
 bool is_too_slow(const Situation& s, const model::MemberName& name);
 
 // Keeps that part of SyncProgress up to date.

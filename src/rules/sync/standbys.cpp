@@ -371,8 +371,8 @@ Plan note_mute(const Situation& s) {
   for (const MemberName& name : mute_suspects(s)) {
     sync.silent[name] = confirming_position(s, *sender_of(s, name));
     plan.notes.push_back(
-        fmt::format("{} {}: they do not wait for it any more", name,
-                    is_mute(s, name) ? "neither confirms commits nor answers" : "answers, but confirms no commits"));
+        fmt::format("{} {}: commits no longer wait for it", name,
+                    is_mute(s, name) ? "is unreachable and does not acknowledge commits" : "is reachable but does not acknowledge commits"));
   }
   const bool is_relapse = s.seen.now < sync.silence_at + kRelapseWithin;
   sync.patience = is_relapse ? std::clamp(2 * sync.patience, kPatienceAfterRelapse, kLongestPatience) : Milliseconds(0);
@@ -399,25 +399,24 @@ std::vector<Rule> standby_duties() {
   return {
       slow_standbys_duty(),
       {"commits-hang", commits_hang, ask_suspects,
-       "Commits wait and nobody confirms anything: ask the standbys they wait for whether they are there."},
-      {"hang-begins", hang_is_new, note_hang, "Commits have begun to wait: note how far each of those standbys is."},
+       "Commits are waiting, and no standby acknowledges them: check whether the synchronous standbys are reachable."},
+      {"hang-begins", hang_is_new, note_hang, "Commits have started to wait: remember the WAL position of each synchronous standby that is behind."},
       {"measure-progress", commits_hang, measure_progress,
-       "Commits still wait: look whether those standbys have got further."},
+       "Commits are still waiting: check whether the synchronous standbys have made progress."},
       {"standby-is-mute", somebody_is_mute, note_mute,
-       "A standby confirms nothing, and does not answer or gets no further: it leaves the synchronous set until it is "
-       "heard of again."},
+       "A standby acknowledges nothing, and is unreachable or makes no progress: remove it from the synchronous set until it advances again."},
       {"silent-standby", somebody_is_silent, listen,
-       "A standby left the set because it was silent: look whether it moves again, or is gone for good."},
+       "A standby was removed from the synchronous set because it acknowledged nothing: check whether it has advanced or disconnected."},
       {"commits-delayed", commits_are_delayed, warn_of_delay,
-       "Strict mode, and nobody is there to confirm commits: say so once."},
+       "Strict mode is on, and no standby can acknowledge commits: log one warning."},
       {"commits-no-longer-delayed", delay_is_over, forget_delay,
-       "Somebody can confirm commits again, or they do not wait any more."},
+       "A standby can acknowledge commits again, or commits no longer wait for one."},
       {"sync-names-in-effect", names_changed, note_names,
-       "synchronous_standby_names changed: who has everything must be proven anew (S6)."},
+       "synchronous_standby_names has changed: each standby must prove again that it has all acknowledged commits (S6)."},
       {"sync-flush-measured", flush_can_be_measured, measure_flush,
-       "Every WAL sender knows the new names: everything confirmed before lies below this flush position."},
-      {"sync-flush-awaited", flush_must_wait, await_reload, "Wait until every WAL sender knows the new names."},
-      {"standby-caught-up", somebody_caught_up, note_caught_up, "A standby that is waited for has reached that position: it lacks nothing."},
+       "Every WAL sender has the new synchronous_standby_names: remember the flush position, which covers every commit acknowledged before the change."},
+      {"sync-flush-awaited", flush_must_wait, await_reload, "Wait until every WAL sender has the new synchronous_standby_names."},
+      {"standby-caught-up", somebody_caught_up, note_caught_up, "A standby in synchronous_standby_names has reached the flush position of the last change: it has every acknowledged commit."},
   };
 }
 

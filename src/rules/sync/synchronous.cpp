@@ -113,7 +113,7 @@ bool record_is_left_over(const Situation& s) {
   return !sync_requested(s) && sync.active() && (!fence_must_stay(s) || !sync.voters.empty() || sync.leader != me(s) || s.seen.store.sync_is_in_doubt);
 }
 Plan delete_record(const Situation& s) {
-  if (fence_must_stay(s)) return record(s, {}, 0, "Disabled synchronous replication; /sync stays for its fence");
+  if (fence_must_stay(s)) return record(s, {}, 0, "Disabled synchronous replication; /sync is kept because it records a fenced member");
   return {.actions = {model::DeleteSync{cluster(s).sync.revision}}, .notes = {"Disabled synchronous replication"}};
 }
 bool names_are_left_over(const Situation& s) {
@@ -274,33 +274,33 @@ bool votes_must_catch_up(const Situation& s) {
 Table synchronous_table() {
   return {
       .name = "synchronous",
-      .about = "A serving primary keeps /sync and synchronous_standby_names in step.",
+      .about = "A serving primary keeps /sync consistent with synchronous_standby_names.",
       .verdicts =
           {
-              {"standbys-unknown", standbys_are_unknown, nothing, "The server does not answer: nothing is known of its standbys."},
-              {"sync-write-under-way", write_is_under_way, nothing, "A change of /sync is on its way: wait for it."},
-              {"sync-record-left-over", record_is_left_over, delete_record, "Synchronous mode is off: delete the record first."},
-              {"sync-names-left-over", names_are_left_over, set_own_names, "Synchronous mode is off: then the operator's own names take effect."},
+              {"standbys-unknown", standbys_are_unknown, nothing, "The server does not respond, so the state of its standbys is unknown: change nothing."},
+              {"sync-write-under-way", write_is_under_way, nothing, "A write to /sync is in progress: wait for it."},
+              {"sync-record-left-over", record_is_left_over, delete_record, "Synchronous mode is off: delete /sync first."},
+              {"sync-names-left-over", names_are_left_over, set_own_names, "Synchronous mode is off: restore the configured synchronous_standby_names."},
               {"sync-off", is_off, nothing, "Synchronous mode is off."},
-              {"sync-record-missing", record_is_missing, enable, "Begin: only this leader may be promoted without losing a commit."},
-              {"sync-record-of-another", record_names_another, claim_record, "The record names another leader: only this one may be promoted from now on."},
+              {"sync-record-missing", record_is_missing, enable, "There is no /sync: create it with only this leader, the only member that is sure to have every commit."},
+              {"sync-record-of-another", record_names_another, claim_record, "/sync names another leader: rewrite it, so that only this leader may be promoted."},
               {"sync-record-overridden", override_voids_record, void_record,
-               "ALTER SYSTEM has set the names, so commits may have waited for nobody: all standbys leave the record (S5)."},
-              {"sync-names-overridden", names_are_overridden, nothing, "The override is still there, as in a pause: new names would have no effect."},
-              {"sync-override-ended", override_has_ended, prove_anew, "The override is gone: who has everything must be proven anew (S6)."},
+               "ALTER SYSTEM has set synchronous_standby_names, so commits may have waited for no standby: remove all standbys from /sync (S5)."},
+              {"sync-names-overridden", names_are_overridden, nothing, "The ALTER SYSTEM override is still in place, as during a pause: changing synchronous_standby_names would have no effect."},
+              {"sync-override-ended", override_has_ended, prove_anew, "The ALTER SYSTEM override is gone: each standby must prove again that it has all acknowledged commits (S6)."},
               {"sync-record-in-doubt", late_write_may_land, write_record_again,
-               "An earlier write of /sync may still arrive: give the record a new version before the names change (S9)."},
-              {"sync-names-awaited", names_are_awaited, look_again, "New names were written and are not in effect yet: look again."},
+               "An earlier write to /sync may still arrive: give /sync a new version before synchronous_standby_names changes (S9)."},
+              {"sync-names-awaited", names_are_awaited, look_again, "A new synchronous_standby_names was written, but is not in effect yet: check again."},
               {"strict-barred-site", barred_site_is_on_record, drop_barred_site,
-               "Strict mode, and only standbys of a site that may not confirm are left: they leave the record first (S9)."},
-              {"strict-block", must_block_commits, block_commits, "Strict mode and nobody can confirm: commits wait (the record stays)."},
+               "Strict mode is on, and the only standbys left are in a site that synchronous_cross_site excludes: remove them from /sync first (S9)."},
+              {"strict-block", must_block_commits, block_commits, "Strict mode is on, and no standby can acknowledge commits: make commits wait, and leave /sync as it is."},
               {"offer-or-fence-outdated", offer_or_fence_is_outdated, write_record_again,
-               "Offer a take-over while its conditions hold, and lift the fence of a member that has become a standby (S32)."},
+               "Update /sync: offer a fast failover while its conditions are met, and lift the fence of a member that has become a standby (S32)."},
               {"await-standbys-of-new-primary", standbys_may_still_come, await_standbys,
-               "Just promoted, and commits wait until a standby streams from here: look again soon, for a loop_wait."},
-              {"strict-wait", nobody_can_confirm, nothing, "Strict mode and nobody can confirm: commits wait until somebody comes."},
-              {"sync-by-votes", counts_votes, hand_over, "A quorum confirms commits, or one is still on record.", "quorum"},
-              {"sync-by-list", always, hand_over, "Every listed standby confirms every commit.", "priority"},
+               "This node was just promoted, and commits wait until a standby streams from it: check frequently, for one loop_wait."},
+              {"strict-wait", nobody_can_confirm, nothing, "Strict mode is on, and no standby can acknowledge commits: commits wait until a standby connects."},
+              {"sync-by-votes", counts_votes, hand_over, "Commits are acknowledged by a quorum, or /sync still records one.", "quorum"},
+              {"sync-by-list", always, hand_over, "Every listed standby acknowledges every commit.", "priority"},
           },
   };
 }
@@ -308,18 +308,18 @@ Table synchronous_table() {
 Table priority_table() {
   return {
       .name = "priority",
-      .about = "Every commit waits for every synchronous standby, so each has everything.",
+      .about = "Every commit waits for every synchronous standby, so each has all acknowledged commits.",
       .verdicts =
           {
               {"drop-unsound-voters", has_unsound_voters, drop_unsound_voters,
-               "A synchronous standby does not stream any more, or commits do not wait for it: take it off the record first (S9)."},
-              {"drop-replaced-voters", has_replaced_voters, drop_replaced_voters, "The chosen standbys have caught up: the ones they replace leave the record (S9)."},
-              {"assign-sync-names", names_must_change, assign_names, "Let commits wait for the chosen standbys, and for those that they will replace."},
+               "A synchronous standby no longer streams, or commits do not wait for it: remove it from /sync first (S9)."},
+              {"drop-replaced-voters", has_replaced_voters, drop_replaced_voters, "The chosen standbys have caught up: remove the standbys that they replace from /sync (S9)."},
+              {"assign-sync-names", names_must_change, assign_names, "Make commits wait for the chosen standbys, and for those that they will replace."},
               {"sync-names-taken-back", names_were_asked_in_vain, take_request_back,
-               "Other names were asked for and are wanted no more: write those in effect again."},
-              {"add-voters", somebody_caught_up, add_voters, "A chosen standby is waited for and has caught up: it may be promoted from now on (S5)."},
-              {"await-catch-up", somebody_must_catch_up, look_again, "A chosen standby has not caught up yet: look again soon."},
-              {"sync-settled", always, nothing, "The chosen standbys confirm every commit."},
+               "A requested change of synchronous_standby_names is no longer wanted: write the current value again."},
+              {"add-voters", somebody_caught_up, add_voters, "Commits wait for a chosen standby, and it has caught up: add it to /sync, so that it may be promoted (S5)."},
+              {"await-catch-up", somebody_must_catch_up, look_again, "A chosen standby has not caught up yet: check again soon."},
+              {"sync-settled", always, nothing, "The chosen standbys acknowledge every commit: nothing to do."},
           },
   };
 }
@@ -327,16 +327,16 @@ Table priority_table() {
 Table quorum_table() {
   return {
       .name = "quorum",
-      .about = "Any n of the listed standbys confirm a commit; a promotion needs votes (S6).",
+      .about = "Any n of the listed standbys acknowledge a commit, so a promotion needs votes (S6).",
       .verdicts =
           {
-              {"assign-quorum-names", quorum_names_must_change, assign_quorum_names, "The record is good under the new names too: let commits wait for them."},
+              {"assign-quorum-names", quorum_names_must_change, assign_quorum_names, "/sync is also valid for the new synchronous_standby_names: apply that value."},
               {"quorum-names-taken-back", names_were_asked_in_vain, take_request_back,
-               "Other names were asked for and are wanted no more: write those in effect again."},
-              {"record-quorum", quorum_record_must_change, record_quorum, "Record standbys and a quorum that are good under the names in effect, and under the next ones."},
-              {"list-to-quorum", names_are_a_list, turn_into_quorum, "The names in effect are a list: write them as a quorum."},
-              {"await-votes", votes_must_catch_up, look_again, "A standby has not caught up yet: look again soon."},
-              {"quorum-settled", always, nothing, "The record and the names are as wanted."},
+               "A requested change of synchronous_standby_names is no longer wanted: write the current value again."},
+              {"record-quorum", quorum_record_must_change, record_quorum, "Write standbys and a quorum to /sync that are valid for both the current and the next synchronous_standby_names."},
+              {"list-to-quorum", names_are_a_list, turn_into_quorum, "synchronous_standby_names is a priority list: rewrite it as a quorum (ANY)."},
+              {"await-votes", votes_must_catch_up, look_again, "A standby has not caught up yet: check again soon."},
+              {"quorum-settled", always, nothing, "/sync and synchronous_standby_names are as configured: nothing to do."},
           },
   };
 }

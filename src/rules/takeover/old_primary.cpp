@@ -12,8 +12,8 @@ namespace {
 using model::Memory;
 using model::WriteKind;
 
-// A holder that has won a race as a standby lifts its fence by its first record. Without a synchronous mode it writes
-// none, and has to veto too.
+// A holder that has won an election as a standby lifts its fence with its first /sync record. Without synchronous mode
+// it writes no record, so it has to veto too.
 bool holder_is_fenced(const Situation& s) {
   const model::SyncKey& record = cluster(s).sync;
   return record.fenced.contains(me(s)) && holds_lease(s) && (record.leader == me(s) || !sync_requested(s)) &&
@@ -21,7 +21,7 @@ bool holder_is_fenced(const Situation& s) {
 }
 Plan veto(const Situation& s) {
   return {.actions = {record_with_fence(s, me(s), false)},
-          .warnings = {"a standby has found this host silent: lifting the fence"}};
+          .warnings = {"a standby found this host unreachable and started a fast failover: vetoing it"}};
 }
 
 // ---- replaced ----
@@ -30,7 +30,8 @@ bool deposed_primary_runs(const Situation& s) {
   const bool is_being_killed = s.seen.task && s.seen.task->request.demote == model::DemoteMode::kImmediateNoLock;
   return is_deposed(s) && !paused(s) && may_write(s) && !is_being_killed;
 }
-// An agent that has just started has not doubted yet, and would give the virtual IP back to this host.
+// The doubt is set here too: an agent that has just started has none yet, and would give the virtual IP back to this
+// host.
 Plan kill_server(const Situation& s) {
   const std::string why = fmt::format("{} has taken over", cluster(s).sync.leader);
   return {.actions = {model::FencePostgres{why}},
@@ -68,13 +69,13 @@ Plan probe_standbys(const Situation& s) {
   return {.needs = {.probing = {cluster(s).sync.voters, between_probes(s)}}};
 }
 
-// Enough synchronous standbys are silent to elect another. No commit is confirmed then anyway.
+// True if enough synchronous standbys are unreachable to elect another primary. No commit is acknowledged then anyway.
 bool standbys_could_take_over(const Situation& s) {
   const auto silent = std::ranges::count_if(
       s.seen.hosts, [&](const auto& host) { return host.second.was_reached && is_silent(s, host.second); });
   return offers_takeover(s) && succession::could_elect(silent, cluster(s).sync);
 }
-// With a short ttl the lease ends before this by itself.
+// With a short ttl the lease expires before this time anyway.
 model::Instant doubt_is_borne_until(const Situation& s) {
   constexpr model::Milliseconds kLeast{5'000};
   return s.memory.primary.doubted_at.value_or(s.seen.now) +
@@ -91,8 +92,8 @@ Plan ask_store(const Situation& s) {
   plan.needs.linearizable_view = is_due;
   if (primary.may_be_replaced) {
     plan.warnings = {
-        "neither the synchronous standbys nor the store answer: another member may have taken over, so health checks "
-        "fail here"};
+        "the synchronous standbys and the store are unreachable: another member may have become the primary, so this "
+        "member's health checks now fail"};
     if (s.seen.now < doubt_is_borne_until(s)) plan.wake_at = earliest(plan.wake_at, doubt_is_borne_until(s));
     return plan;
   }
@@ -101,10 +102,10 @@ Plan ask_store(const Situation& s) {
   return plan;
 }
 
-// The doubt outlasts the silence: hosts that answer again do not tell what they have done meanwhile. Their consent in
-// failsafe mode does.
+// The doubt outlasts the outage: that hosts answer again does not tell what they have done meanwhile. Their consent in
+// failsafe mode does tell.
 bool is_in_doubt(const Situation& s) {
-  if (is_deposed(s)) return false;  // it is certain, and the store's answer must not open this host again
+  if (is_deposed(s)) return false;  // no doubt is left, and the store's answer must not reopen this host
   return standbys_could_take_over(s) || (s.memory.primary.may_be_replaced && offers_takeover(s) &&
                                          s.memory.primary.failsafe_extended_from < s.memory.primary.doubted_at);
 }
@@ -118,17 +119,20 @@ Plan forget_doubt(const Situation& s) {
           })};
 }
 
-// Once the hosts answer again, the store is about to: that is waited for as long as the lease allows.
+// Once the hosts answer again, the store will soon answer too. The primary waits for that as long as the lease allows.
 bool is_cut_off_too_long(const Situation& s) {
   return s.memory.primary.may_be_replaced && standbys_could_take_over(s) && s.seen.now >= doubt_is_borne_until(s) &&
          holds_lease(s) && may_write(s) && !s.seen.task && !s.seen.shutting_down;
 }
-// It takes a stop: if only the sessions were ended, others would see the rows of commits that wait for a standby.
+// This needs a shutdown: if only the sessions were terminated, others would see the rows of commits that wait for a
+// standby.
 Plan send_clients_away(const Situation&) {
-  return {.actions = {model::StartTask{
-              {.kind = model::TaskKind::kDemote, .name = "cut off: demote", .demote = model::DemoteMode::kOffline}}},
-          .says = "stopping PostgreSQL so that its clients look elsewhere: another member has probably taken over",
-          .keep_lease = true};
+  return {
+      .actions = {model::StartTask{
+          {.kind = model::TaskKind::kDemote, .name = "isolated: demote", .demote = model::DemoteMode::kOffline}}},
+      .says =
+          "stopping PostgreSQL so that its clients reconnect elsewhere: another member has probably become the primary",
+      .keep_lease = true};
 }
 
 }  // namespace
@@ -136,26 +140,27 @@ Plan send_clients_away(const Situation&) {
 std::vector<Rule> old_primary_duties() {
   return {
       {"veto", holder_is_fenced, veto,
-       "The lock holder is fenced in /sync, and nobody has taken over: lift the fence (S32)."},
-      {"deposed-with-lease", deposed_with_lease, give_lease_up, "Another member has taken over: give the lease up."},
+       "The lock holder is fenced in /sync, but no other member has taken over yet: lift the fence, which vetoes the "
+       "fast failover (S32)."},
+      {"deposed-with-lease", deposed_with_lease, give_lease_up, "Another member has taken over: release the lease."},
       {"probe-standbys", offers_takeover, probe_standbys,
-       "This primary offers a take-over: watch the hosts of those that could do it."},
+       "This primary allows a fast failover: probe the hosts of the standbys that could take over."},
       {"may-be-replaced", is_in_doubt, ask_store,
-       "Enough of them are silent: ask the store. While that is silent too, fail health checks and drop the virtual "
-       "IP."},
-      {"doubt-over", doubt_is_over, forget_doubt, "It is known again who leads."},
+       "Enough synchronous standbys are unreachable to have elected another primary: read the store. While the store "
+       "is unreachable too, fail health checks and remove the virtual IP."},
+      {"doubt-over", doubt_is_over, forget_doubt, "It is known again which member is the primary."},
   };
 }
 
 Rule cut_off_verdict() {
   return {"cut-off", is_cut_off_too_long, send_clients_away,
-          "The store and the standbys that could take over are silent for longer than is borne: stop, and keep the "
-          "lease."};
+          "The store and the standbys that could take over have been unreachable for too long: stop PostgreSQL, and "
+          "keep the lease."};
 }
 
 Rule deposed_verdict() {
   return {"deposed", deposed_primary_runs, kill_server,
-          "/sync fences this primary and names another: kill it at once (S32)."};
+          "/sync fences this primary and names another leader: kill the server at once (S32)."};
 }
 
 }  // namespace matriarch::rules

@@ -1,4 +1,5 @@
-// The part of the primary in a take-over: it vetoes, doubts, or finds itself replaced.
+// The primary's part in a fast failover: it vetoes the failover, doubts that it is still the primary, or finds that it
+// was replaced.
 #pragma once
 
 #include "rules/engine/rule.hpp"

@@ -37,7 +37,7 @@ Plan probe_leader(const Situation& s) {
 bool streams(const Situation& s) {
   return s.seen.postgres.replication_state == model::ReplicationState::kStreaming;
 }
-// A host that refuses lives, and perhaps only its agent restarts (docs/reference/invariants.md L7).
+// A host that refuses connections is up, and perhaps only its agent is restarting (docs/reference/invariants.md L7).
 int missed_probes(const Situation& s) {
   const auto host = watches_leader(s) ? s.seen.hosts.find(key(s)->name) : s.seen.hosts.end();
   if (host == s.seen.hosts.end() || !host->second.was_reached) return 0;
@@ -96,8 +96,8 @@ bool may_seal(const Situation& s) {
 bool leader_is_silent(const Situation& s) {
   return patience_is_over(s) && succession::is_offered(cluster(s)) && may_seal(s);
 }
-// The primary of a pause has no key, and no lease stops it. The stream must have ended too: one whose agent alone is
-// missing goes on serving its clients.
+// The primary of a pause has no key, and no lease stops it. Its stream must have ended too, because a primary that has
+// only lost its agent keeps serving its clients.
 bool primary_of_pause_is_silent(const Situation& s) {
   const model::SyncKey& record = cluster(s).sync;
   if (record.offer == 0 || record.revision.absent() || !unlocked(s) || primary_of_the_pause(s) != record.leader)
@@ -107,13 +107,14 @@ bool primary_of_pause_is_silent(const Situation& s) {
 }
 Plan seal(const Situation& s) {
   const model::MemberName& leader = cluster(s).sync.leader;
-  return {.actions = {record_with_fence(s, leader, true)},
-          .memory = remembering(s,
-                                [&](Memory& memory) {
-                                  memory.suspicion.sealed_on = cluster(s).sync.revision;
-                                  memory.suspicion.sealed_for = memory.suspicion.since;
-                                }),
-          .warnings = {fmt::format("{} does not answer: beginning a take-over, unless it objects", leader)}};
+  return {
+      .actions = {record_with_fence(s, leader, true)},
+      .memory = remembering(s,
+                            [&](Memory& memory) {
+                              memory.suspicion.sealed_on = cluster(s).sync.revision;
+                              memory.suspicion.sealed_for = memory.suspicion.since;
+                            }),
+      .warnings = {fmt::format("{} is unreachable: starting a fast failover, unless that member vetoes it", leader)}};
 }
 
 bool leader_answers_again(const Situation& s) {
@@ -142,7 +143,8 @@ Plan note_outcome(const Situation& s) {
   plan.actions = {
       model::RecordEvent{"takeover_called_off", {{"primary", leader_name(s)}, {"patience_ms", patience.count()}}}};
   plan.notes = {
-      fmt::format("{} is alive: no take-over; the next one needs {} ms of silence", leader_name(s), patience.count())};
+      fmt::format("{} is alive: fast failover cancelled; the next one starts only after {} ms without a reply",
+                  leader_name(s), patience.count())};
   return plan;
 }
 
@@ -152,8 +154,8 @@ bool command_is_due(const Situation& s) {
   return has_fence_command(s) && !unlocked(s) && !key(s)->revision.absent() && patience_is_over(s) && may_fence(s) &&
          !has<Reason::kLagging>(s) && s.seen.now >= s.memory.suspicion.command_run_at + ttl(s);
 }
-// A standby that is cut off itself hears nobody either, and its probes lag behind its return. So the primary is asked
-// once more, after the store has answered.
+// A standby that is isolated itself gets no answers either, and its probes succeed only some time after it is
+// reconnected. So the primary is polled once more, after the store has answered.
 Plan run_command(const Situation& s) {
   if (!s.seen.store.read_at || s.seen.store.read_at < s.memory.suspicion.since)
     return {.needs = {.linearizable_view = true}};
@@ -162,29 +164,29 @@ Plan run_command(const Situation& s) {
   if (answer->reachable) return {};
   return {.needs = {.fence_command = key(s)},
           .memory = remembering(s, [&](Memory& memory) { memory.suspicion.command_run_at = s.seen.now; }),
-          .warnings = {fmt::format("{} does not answer: running fence_command", leader_name(s))}};
+          .warnings = {fmt::format("{} is unreachable: running fence_command", leader_name(s))}};
 }
 
 }  // namespace
 
 std::vector<Rule> suspicion_duties() {
   return {
-      {"probe-leader", watches_leader, probe_leader,
-       "This standby could fence the primary: ask its host's kernel for signs of life."},
+      {"probe-leader", watches_leader, probe_leader, "This standby could fence the primary: probe the primary's host."},
       {"suspicion-changed", suspicion_changed, note_suspicion,
-       "The primary's host has fallen silent, or answers again."},
+       "The primary's host has stopped answering probes, or answers again."},
       {"seal-gone", seal_is_gone, note_outcome,
-       "The fence that this node set is gone. If the primary still leads, this silence was a false alarm: wait twice "
-       "as long next time."},
+       "The fence that this node set is gone. If the primary is still the leader, it was a false alarm: wait twice as "
+       "long next time."},
       {"suspect-host", store_must_be_told, tell_store,
-       "A server of the store may be lost with the primary's host: do not wait for it."},
+       "A server of the store may have failed with the primary's host: do not wait for that server."},
       {"seal", leader_is_silent, seal,
-       "The primary offers a take-over, and its host is silent: fence it in /sync (S32)."},
+       "The primary allows a fast failover, and its host is unreachable: fence it in /sync (S32)."},
       {"seal-after-pause", primary_of_pause_is_silent, seal,
-       "The primary of a pause that has ended neither answers nor streams: fence it in /sync (S32)."},
+       "A pause has ended, and the member that was its primary neither answers nor streams: fence it in /sync (S32)."},
       {"withdraw-seal", leader_answers_again, withdraw_seal, "The primary's host answers again: lift the fence."},
       {"run-fence-command", command_is_due, run_command,
-       "An asynchronous primary's host is silent, and the store is not: run fence_command."},
+       "Replication is asynchronous, and the primary's host is unreachable while the store is reachable: run "
+       "fence_command."},
   };
 }
 

@@ -1,4 +1,4 @@
-// A standby watches the primary's host, and begins to fence it when it falls silent.
+// A standby probes the primary's host, and starts to fence it when the host stops answering.
 #pragma once
 
 #include "rules/engine/rule.hpp"

@@ -23,8 +23,8 @@ bool is_void(const Situation& s, const model::LeaderKey& key) {
 
 // ---- cutting the stream ---------------------------------------------------------------------------------------------
 
-// Not during a task, which may start the server with the upstream that it was given before. Not in a pause without a
-// race either: there a primary needs no key.
+// The stream is not cut during a task, which may start the server with the upstream that it was given earlier. Nor is
+// it cut in a pause without an election, since a primary needs no key there.
 bool must_cut(const Situation& s) {
   if (cluster(s).sync.fenced.empty() || !unlocked(s) || s.seen.is_leader() || has_committed(s)) return false;
   const auto& server = s.seen.postgres;
@@ -54,10 +54,10 @@ Plan note_cut(const Situation& s) {
           })};
 }
 
-// ---- the commit -----------------------------------------------------------------------------------------------------
+// ---- the commit -------------------------------------------------------------------------------------------------
 //
-// First /sync is written, then the leader key. The other way round, the old primary could still veto, and confirm
-// commits beside its successor.
+// First /sync is written, then the leader key. In the opposite order, the old primary could still veto, and acknowledge
+// commits at the same time as its successor.
 
 bool holder_is_fenced(const Situation& s) {
   const auto& key = s.seen.store.void_key;
@@ -73,16 +73,17 @@ bool is_being_written(const Situation& s) {
   return under_way(s, model::WriteKind::kSync);
 }
 Plan await_write(const Situation&) {
-  return {.says = "writing /sync to take over"};
+  return {.says = "writing /sync for the fast failover"};
 }
 
 bool lacks_votes(const Situation& s) {
   return !has_fenced_the_leader(contest(s).me, contest(s).all);
 }
 Plan await_votes(const Situation& s) {
-  return stand_back(s, fmt::format("no take-over: it needs {} of the synchronous standbys, this one among them, "
-                                   "caught up since their start and no longer replicating",
-                                   cluster(s).sync.quorum + 1));
+  return stand_back(s,
+                    fmt::format("fast failover is not possible yet: it needs {} of the synchronous standbys, including "
+                                "this one, to have caught up since their start and to have stopped replication",
+                                cluster(s).sync.quorum + 1));
 }
 
 Plan commit(const Situation& s) {
@@ -90,7 +91,7 @@ Plan commit(const Situation& s) {
   model::WriteSync record = own_record(s, planned.voters, planned.quorum);
   record.fenced.insert(cluster(s).sync.leader);
   return {.actions = {std::move(record)},
-          .says = fmt::format("taking over: {} can confirm nothing any more", cluster(s).sync.leader),
+          .says = fmt::format("taking over: {} can no longer acknowledge commits", cluster(s).sync.leader),
           .memory = remembering(s, [&](model::Memory& memory) {
             if (auto& times = std::get<model::Electing>(memory.role).before_lease_end) times->committed_at = s.seen.now;
           })};
@@ -101,8 +102,9 @@ Plan commit(const Situation& s) {
 std::vector<Rule> cut_duties() {
   return {
       {"cut-stream", must_cut, cut,
-       "A member is fenced, and a leader is needed: end the stream, once the primary has had time to object (S32)."},
-      {"cut-proven", cut_is_proven, note_cut, "This standby confirms nothing any more: its position is its vote."},
+       "A member is fenced, and a leader is needed: stop replication, once the primary has had time to veto (S32)."},
+      {"cut-proven", cut_is_proven, note_cut,
+       "This standby can no longer acknowledge commits: its WAL position is its vote."},
   };
 }
 
@@ -120,18 +122,21 @@ std::optional<model::Observation> view_without_void_key(const Situation& s) {
 Table takeover_table() {
   return {
       .name = "take-over",
-      .about = "This standby would win the race, but no lease has ended the old primary.",
+      .about =
+          "Fast failover: this standby would win the election, but the old primary has not been stopped by the expiry "
+          "of its lease.",
       .verdicts =
           {
               {"replace-key", holder_is_fenced, replace_key,
-               "/sync names this node and fences the holder, or fence_command has stopped it: replace its key (S32)."},
-              {"take-over-on-its-way", is_being_written, await_write, "A write of /sync is on its way."},
+               "/sync names this node and fences the lock holder, or fence_command has stopped the holder: replace its "
+               "leader key (S32)."},
+              {"take-over-on-its-way", is_being_written, await_write, "A write to /sync is in progress: wait for it."},
               {"not-fenced", lacks_votes, await_votes,
-               "The old primary may still confirm commits: wait for more votes, or for the end of its lease (S32).",
+               "The old primary may still acknowledge commits: wait for more votes, or for its lease to expire (S32).",
                "following"},
               {"commit-take-over", always, commit,
-               "Enough standbys have ended their streams: make this node the leader in /sync, unless that has "
-               "changed since the fence (S32)."},
+               "Enough standbys have stopped replication: make this node the leader in /sync, unless /sync has changed "
+               "since the fence (S32)."},
           },
   };
 }
