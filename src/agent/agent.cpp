@@ -85,7 +85,7 @@ void Agent::note_view() {
 // The beat keeps positions current when no event does.
 asio::awaitable<void> Agent::beat() {
   auto refreshed = co_await world_.postgres.refresh(std::max<Milliseconds>(settings_->dynamic.timing.retry_timeout / 2, Milliseconds(500)));
-  if (!refreshed) world_.journal.log(Level::kDebug, "status query: " + refreshed.error().what);
+  if (!refreshed) world_.journal.log(Level::kDebug, "status query failed: " + refreshed.error().what);
   beating_ = false;
   if (settings_->log.repeats_heartbeats && is_calm_) say_verdict();
   wake("beat");
@@ -108,7 +108,7 @@ void Agent::look() {
   const auto broken = judge_.violations(seen, decision);
   if (!broken.empty()) {
     // Fail closed: nothing of this decision is done, and the permit runs out unless a later one is sound.
-    for (const auto& text : broken) world_.journal.log(Level::kFatal, fmt::format("decision {} dropped, it would break {}", decision.rule, text));
+    for (const auto& text : broken) world_.journal.log(Level::kFatal, fmt::format("discarded the decision of rule {}, because it would violate invariant {}", decision.rule, text));
     wake_at_.reset();
     return;
   }
@@ -127,7 +127,7 @@ void Agent::stand_still() {
   wake_at_.reset();
   if (stopping_) exit_ = model::Exit{.code = 0};
   if (std::exchange(last_rule_, kRule) != kRule) {
-    last_says_ = "the cluster has left this store. This member follows if next_store is set; else give its file the store that the others use, and restart it";
+    last_says_ = "the cluster has moved to another store. This member follows if next_store is set; otherwise put the store that the other members use into its configuration file, and restart it";
     say_verdict();
   }
   if (const auto last = world_.board.latest()) {  // health checks go on telling the truth
@@ -186,7 +186,7 @@ void Agent::apply_dynamic_configuration() {
   applied_config_ = wanted;
   auto made = make_settings_(view->config->document, false);
   if (!made) {
-    world_.journal.log(Level::kError, "the dynamic configuration in the store is refused, the last good one stays in force: " + made.error());
+    world_.journal.log(Level::kError, "the dynamic configuration in the store is invalid, so the last valid one remains in effect: " + made.error());
     return;
   }
   if (**made == *settings_) return;
@@ -195,13 +195,13 @@ void Agent::apply_dynamic_configuration() {
 }
 
 void Agent::set_has_asked_other_site(bool has_asked) {
-  if (std::exchange(has_asked_other_site_, has_asked) != has_asked && has_asked) wake("the other site was asked");
+  if (std::exchange(has_asked_other_site_, has_asked) != has_asked && has_asked) wake("contact with the other site was attempted");
 }
 
 void Agent::request_reload() {
   auto made = make_settings_(std::nullopt, true);
   if (!made) {
-    world_.journal.log(Level::kError, "reload: the configuration is refused, the old one stays in force: " + made.error());
+    world_.journal.log(Level::kError, "could not reload the configuration, so the previous one remains in effect: " + made.error());
     return;
   }
   apply(*made);
@@ -301,7 +301,7 @@ void Agent::run_checkpoint() {
   observer_.checkpoint_started();
   asio::co_spawn(executor_, world_.postgres.checkpoint(), [this](std::exception_ptr thrown, ports::PostgresResult<void> done) {
     const bool succeeded = !thrown && done.has_value();
-    if (!succeeded) world_.journal.log(Level::kWarning, "checkpoint: " + (thrown ? std::string("cancelled") : done.error().what));
+    if (!succeeded) world_.journal.log(Level::kWarning, "checkpoint failed: " + (thrown ? std::string("cancelled") : done.error().what));
     observer_.checkpoint_ended(succeeded);
   });
 }
@@ -399,7 +399,7 @@ void Agent::recall_scheduled_restart() {
   const auto* left = inherited_restart_ ? &*inherited_restart_ : published;
   if (!left || left->is_null()) return;
   memory_.scheduled_restart = model::read_scheduled_restart(*left);
-  if (!memory_.scheduled_restart) world_.journal.log(Level::kWarning, "the restart that the last agent had scheduled cannot be read: schedule it again");
+  if (!memory_.scheduled_restart) world_.journal.log(Level::kWarning, "could not read the restart that was scheduled before the agent restarted: schedule it again");
 }
 
 asio::awaitable<void> Agent::wait_for_store() {
@@ -420,7 +420,7 @@ asio::awaitable<void> Agent::doubt_without_store() {
   const Instant silent_since = std::min(began, world_.guardian.resumable_lease().valid_until - settings_->dynamic.timing.ttl * 3 / 4);
   if (!co_await world_.clock.sleep_until(std::max(silent_since + kLongestStartOfStore, began + settings_->dynamic.takeover_after))) co_return;
   if (world_.board.latest() || world_.store.view() || !world_.board.lease().holds(world_.clock.now())) co_return;
-  world_.journal.log(Level::kWarning, "the store has not answered since this agent began: another member may have taken over, so health checks fail here");
+  world_.journal.log(Level::kWarning, "the store has not responded since the agent started: another member may have become the primary, so this member's health checks now fail");
   world_.guardian.publish_doubt(true);
   if (on_doubt_at_start_) on_doubt_at_start_();
 }
@@ -461,7 +461,7 @@ asio::awaitable<void> Agent::let_rewind_end() {
   const auto is_under_way = [this] { return tasks_.running() && world_.postgres.node()->is_being_rewound; };
   if (!is_under_way()) co_return;
   const Milliseconds limit = model::task_limit(Milliseconds(0));
-  world_.journal.log(Level::kInfo, fmt::format("the stop waits up to {} s for pg_rewind: broken off now, it would cost a new copy of the data", limit.count() / 1000));
+  world_.journal.log(Level::kInfo, fmt::format("waiting up to {} s for pg_rewind before stopping: if it were interrupted now, this member would have to be reinitialized", limit.count() / 1000));
   const Instant deadline = world_.clock.now() + limit;
   while (is_under_way() && world_.clock.now() < deadline) co_await alarm_.sleep_until(std::min(deadline, world_.clock.now() + loop_wait()));
 }
@@ -492,7 +492,7 @@ asio::awaitable<void> Agent::shut_down() {
   }
   if (exit_ && exit_->set_data_aside) {
     auto aside = co_await world_.postgres.set_data_aside(".failed");
-    if (!aside) world_.journal.log(Level::kError, "could not set the data directory aside: " + aside.error().what);
+    if (!aside) world_.journal.log(Level::kError, "could not rename the data directory: " + aside.error().what);
   }
   world_.keeper.stop(true);
 }

@@ -80,7 +80,7 @@ void Desk::drop_late_wishes() {
   for (const auto& [id, waiting] : answers_) {
     if (waiting.until && world_.clock.now() >= *waiting.until) late.push_back(id);
   }
-  for (const std::uint64_t id : late) answer(id, 503, "dropped: it could not be begun in time");
+  for (const std::uint64_t id : late) answer(id, 503, "the request was dropped, because it could not be started in time");
 }
 
 Desk::Answer Desk::take(OperatorWish::Kind kind) {
@@ -109,7 +109,7 @@ void Desk::receive_failsafe(const boost::json::object& document, const Answer& a
   if (record.name.empty() || record.conn_url.empty() || record.api_url.empty()) {
     return answer({.status = 400, .text = "name, conn_url and api_url are required"});
   }
-  if (const auto view = world_.store.view(); view && view->sync.fenced.contains(record.name)) return answer({.status = 500, .text = "it is fenced"});
+  if (const auto view = world_.store.view(); view && view->sync.fenced.contains(record.name)) return answer({.status = 500, .text = "the requesting member is fenced"});
   for (const auto& [name, lsn] : model::field_at<std::map<std::string, std::uint64_t>>(document, "slots")) record.slots[name] = model::Lsn{lsn};
   failsafe_ = std::move(record);
   Reply reply{.status = 200, .text = "Accepted"};

@@ -21,7 +21,7 @@ model::FinishedTask judged(model::TaskRequest request, const ports::PostgresResu
   if (outcome) return succeeded(std::move(request));
   model::FinishedTask finished = failed(std::move(request), outcome.error().what);
   if (outcome.error().still_starting) finished.result = model::TaskResult::kStillStarting;
-  // For the rules a server that runs is a success. The error is for whoever asked.
+  // The rules count a running server as a success. The error is kept for the client that requested the task.
   if (outcome.error().runs_after_kill) finished.result = model::TaskResult::kSucceeded;
   return finished;
 }

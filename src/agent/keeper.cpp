@@ -110,7 +110,7 @@ asio::awaitable<void> Keeper::ensure_session() {
   world_.guardian.note_sending();
   auto granted = co_await store_->open_session(timing_.ttl, call_timeout());
   if (!granted) {
-    tell_trouble("the store grants no session: " + granted.error().what);
+    tell_trouble("could not open a session in the store: " + granted.error().what);
     if (state_.outcome == LeaseOutcome::kNone) state_.outcome = LeaseOutcome::kUnreachable;
     // An acquisition is for the moment it was decided in: without a session it is dropped, not kept for later.
     wants_acquire_.reset();
@@ -134,7 +134,7 @@ asio::awaitable<void> Keeper::renew() {
   if (holding() && !has_permit()) {
     next_renewal_ = sent + retry_pause();  // the permit may come any moment, as to an agent that has just been started
     // Once it has run out this node is no holder any more: a session of its own time goes on without the lease.
-    if (sent >= state_.valid_until) lost("the permit ran out");
+    if (sent >= state_.valid_until) lost("the agent did not permit its renewal in time");
     co_return;
   }
   const bool held = holding();
@@ -172,7 +172,7 @@ asio::awaitable<void> Keeper::renew() {
     co_return;
   }
   // Unreachable, unknown or rejected: what was granted still runs; ask again soon.
-  tell_trouble("the session in the store was not renewed: " + renewed.error().what);
+  tell_trouble("could not renew the session in the store: " + renewed.error().what);
   const bool first = state_.outcome != LeaseOutcome::kUnreachable;
   state_.outcome = LeaseOutcome::kUnreachable;
   next_renewal_ = world_.clock.now() + retry_pause();
@@ -184,7 +184,7 @@ asio::awaitable<void> Keeper::renew() {
 void Keeper::await_decision_without_key() {
   const Instant now = world_.clock.now();
   next_renewal_ = now + retry_pause();
-  if (now >= state_.valid_until) lost("the leader key is gone");
+  if (now >= state_.valid_until) lost("the leader key no longer exists");
 }
 
 // ---- becoming and ceasing to be the holder -------------------------------------------------------------------------
@@ -205,7 +205,7 @@ asio::awaitable<bool> Keeper::refresh_session() {
     co_await ensure_session();
     co_return state_.session.valid();
   }
-  tell_trouble("the session in the store was not renewed: " + renewed.error().what);
+  tell_trouble("could not renew the session in the store: " + renewed.error().what);
   co_return false;
 }
 
@@ -261,7 +261,7 @@ asio::awaitable<void> Keeper::do_move(ports::LeaseStore* next, model::Timing tim
     }
     co_await alarm_.sleep_until(world_.clock.now() + retry_pause());
   }
-  lost("the lease has not reached the next store");
+  lost("the lease could not be moved to the new store");
 }
 
 // Order matters (docs/reference/invariants.md S4): the key, then the page, then the guardian's word that it watches this term.
@@ -410,7 +410,7 @@ void Keeper::keep_within_bound() {
 void Keeper::lost(const std::string& why) {
   const bool was_holding = holding();
   if (was_holding) told_troubles_.clear();  // however many causes came before
-  tell_trouble((was_holding ? "the leader lease has ended: " : "the session in the store has ended: ") + why);
+  tell_trouble((was_holding ? "lost the leader lease: " : "lost the session in the store: ") + why);
   agreed_until_ = {};
   bound_by_a_move_.reset();
   state_.session = {};

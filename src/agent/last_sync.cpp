@@ -15,8 +15,8 @@ std::string warning_of_vanished(const model::SyncKey& sync) {
   std::string names = sync.leader.text;
   for (const auto& voter : sync.voters) names += ", " + voter.text;
   return fmt::format(
-      "/sync has vanished from the store. It named {}: any other member may lack confirmed commits, and leads only if "
-      "a failover names it",
+      "/sync has disappeared from the store. It listed {}: any other member may lack acknowledged commits, and is "
+      "promoted only by a manual failover that names it",
       names);
 }
 
@@ -31,7 +31,7 @@ std::optional<std::string> LastSync::fill_in(model::Observation& seen) {
     if (!is_void) with_record_ = view;
     return std::nullopt;
   }
-  // A primary must see that the record is missing, to begin a new one.
+  // A primary must see that the record is missing, so that it writes a new one.
   if (!with_record_ || (seen.postgres.is_running && seen.postgres.is_primary)) return std::nullopt;
 
   const bool is_news = !filled_;
@@ -43,7 +43,7 @@ std::optional<std::string> LastSync::fill_in(model::Observation& seen) {
     lacking_ = view;
   }
   seen.store.cluster = filled_;
-  seen.store.sync_is_in_doubt = true;  // the winner writes it, even if it would stay the same
+  seen.store.sync_is_in_doubt = true;  // the winner of the election writes the record, even if it is unchanged
   return is_news ? std::optional(warning_of_vanished(filled_->sync)) : std::nullopt;
 }
 

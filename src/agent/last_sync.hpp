@@ -1,8 +1,8 @@
-// The synchronous record outlives its key.
+// Remembers the synchronous record (/sync) after its key has disappeared.
 //
-// Without a record every standby may lead, as in a cluster that has just turned synchronous mode on. But a record that
-// was deleted, or lost with the store, has left confirmed commits behind. So the rules of a standby go on seeing the
-// last one until a leader writes another (docs/reference/invariants.md S10).
+// Without a record any standby may be promoted, as in a cluster that has just turned synchronous mode on. But if the
+// record was deleted, or lost with the store, some standbys may lack acknowledged commits. So the rules of a standby
+// keep seeing the last record until a primary writes a new one (docs/reference/invariants.md S10).
 #pragma once
 
 #include <memory>
@@ -15,17 +15,18 @@ namespace matriarch::agent {
 
 class LastSync {
  public:
-  // Notes the record, or puts it into a view that lacks it. Returns a warning when it does that for the first time.
+  // Remembers the record, or inserts it into a view that lacks it. Returns a warning the first time it inserts it.
   std::optional<std::string> fill_in(model::Observation& seen);
 
-  // The note for the next agent: the record, if it leaves this node out; else null. A record that names this node is
-  // not kept, since it may have been replaced by then.
+  // The note for the next agent: the record if it does not name this node, otherwise null. A record that names this
+  // node is not kept, since it may have been replaced by the time the next agent starts.
   static boost::json::value note_of(const model::Observation& seen);
   void inherit(const boost::json::value& note);
 
  private:
   std::shared_ptr<const model::Cluster> with_record_;
-  std::shared_ptr<const model::Cluster> lacking_, filled_;  // the rules know an unchanged view by its address
+  // cached, because the rules recognize an unchanged view by its address
+  std::shared_ptr<const model::Cluster> lacking_, filled_;
 };
 
 }  // namespace matriarch::agent

@@ -31,7 +31,7 @@ void Mover::call_off() {
 }
 
 asio::awaitable<bool> Mover::run(std::function<std::string()> enter) {
-  // The reads of a round are changes too, and must not begin the next one.
+  // The reads of one round also count as changes, and must not trigger the next round.
   const auto ring = [this] {
     if (!closed_since_ || may_enter()) alarm_.ring();
   };
@@ -69,8 +69,8 @@ Mover::Done Mover::advance() {
     co_return co_await announce();
   }
   if (!closed_since_) closed_since_ = world_.clock.now();
-  // No decision grants the permit any more, so it is granted here: a primary serves on, however long the next store
-  // takes.
+  // No decision grants the permit any more, so it is granted here: the primary keeps serving, however long the next
+  // store takes.
   const bool leads = agent_.serves() && !seen->sync.has_deposed(settings_()->name);
   world_.keeper.grant_permit(leads ? world_.clock.now() + 3 * settings_()->dynamic.timing.ttl + 3 * kForOneRequest
                                    : model::Instant{});
@@ -91,9 +91,9 @@ Mover::Done Mover::advance() {
   co_return co_await open_next();
 }
 
-// A lease can outlast its key in two ways. One is the members' consent in failsafe mode, which this member has refused
-// since it saw the store closed. The other is on its way to the next store; then the records have been copied there
-// first, and the time counts from when the key was seen gone.
+// A lease can outlast its key in two cases. In failsafe mode the members' consent extends it, but this member has
+// refused consent since it saw the store closed. Or the lease is being moved to the next store; then the records were
+// copied there first, and the time counts from when the key was seen to be gone.
 bool Mover::leases_have_ended(const model::Cluster& closed, const model::Cluster& reserved) {
   if (closed.leader) return false;
   if (!unlocked_since_) unlocked_since_ = world_.clock.now();
@@ -101,8 +101,8 @@ bool Mover::leases_have_ended(const model::Cluster& closed, const model::Cluster
   return world_.clock.now() >= (reserved.status_revision.absent() ? closed_since_ : unlocked_since_) + ttl;
 }
 
-// Publishes this member's key in the next store. That shows `store move` that it can write there, and keeps the leader
-// from missing it on arrival.
+// Publishes this member's key in the next store. This shows `store move` that the member can write there, and ensures
+// that the leader finds the member when it arrives.
 Mover::Done Mover::announce() {
   const model::MemberName me = settings_()->name;
   const View present = world_.store.view(), next = next_.records.view();
@@ -131,7 +131,7 @@ Mover::Done Mover::open_next() {
   const View next = next_.records.view();
   const model::SystemId id{model::text_at(next->operation.document, "system_id")};
   if (next->initialize != model::kReservedForMove || !id.valid())
-    co_return std::unexpected(ports::StoreError{.what = "the next store is not as `store move` has left it"});
+    co_return std::unexpected(ports::StoreError{.what = "the new store has changed since `store move` prepared it"});
   const auto opened = co_await next_.records.replace_initialize(id.text, next->initialize_revision, kForOneRequest);
   if (!opened) co_return std::unexpected(opened.error());
   co_return ports::StoreResult<void>();

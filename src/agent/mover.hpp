@@ -1,9 +1,9 @@
-// A member's way into the next store (docs/reference/invariants.md S33).
+// Moves a member to the next store (docs/reference/invariants.md S33).
 //
-// `store move` reserves the next store, and then closes the one in use. From there the members finish without it:
-//   the leader   copies the records, gives its key up, takes it in the next store, and opens that;
-//   any other    does the same without a key, once no lease of the closed store can be in force;
-//   everybody    enters the next store when it is open.
+// `store move` reserves the next store, and then closes the current one. The members finish the move without it:
+// - The leader copies the records, releases its key, acquires the key in the next store, and opens that store.
+// - Any other member does the same without a key, once no lease of the closed store can still be valid.
+// - Every member switches to the next store when it is open.
 #pragma once
 
 #include "agent/agent.hpp"
@@ -13,19 +13,20 @@ namespace matriarch::agent {
 struct NextStore {
   ports::Store& records;
   ports::LeaseStore& leases;
-  boost::asio::any_io_executor of_leases;  // the keeper's
+  boost::asio::any_io_executor of_leases;  // the keeper's executor
   model::Timing timing;
 };
 
-// On the agent's executor.
+// Runs on the agent's executor.
 class Mover {
  public:
   using PresentSettings = std::function<std::shared_ptr<const model::Settings>()>;
   Mover(const boost::asio::any_io_executor& executor, World world, Agent& agent, PresentSettings settings,
         NextStore next);
 
-  // `enter` ends this process, so that the next agent begins on the next store; else it returns why it could not.
-  // Ends when it is called off. True: the keeper may have left the store in use, and only a new agent returns there.
+  // `enter` ends this process, so that the next agent starts on the next store, or returns why it could not. run()
+  // returns when the move is called off. True means that the keeper may have left the current store, in which case only
+  // a new agent can return to that store.
   boost::asio::awaitable<bool> run(std::function<std::string()> enter);
   void call_off();
 

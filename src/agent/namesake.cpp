@@ -11,7 +11,7 @@ namespace {
 constexpr Milliseconds kLastProcessEndsWithin{5000}, kAskAgainAfter{250}, kPatience{3000};
 }  // namespace
 
-// The member key of our name, unless it has our own session: then it is from an agent of this node that was restarted.
+// The member key with our name, unless it has our own session: such a key was written by this node's previous agent.
 const model::Member* Namesake::key_of_another(const model::MemberName& me) const {
   const auto view = world_.store.view();
   const model::Member* key = view ? view->find(me) : nullptr;
@@ -24,15 +24,15 @@ asio::awaitable<bool> Namesake::answers(model::MemberName me, std::string api_ur
   co_return co_await world_.peers.another_answers(std::move(address), kPatience);
 }
 
-// A leader key of our name without a member key is a sign too. Its holder is then looked for at our own API address,
-// which a copied file has as well.
+// A leader key with our name and no member key is also a sign. We then look for its holder at our own API address,
+// which a copied file contains too.
 std::string Namesake::address_of_another(const model::Settings& settings) const {
   if (const model::Member* key = key_of_another(settings.name)) return key->api_url;
   const auto view = world_.store.view();
   return view && view->is_led_by(settings.name) && !view->find(settings.name) ? settings.restapi.api_url() : "";
 }
 
-// The address is asked until it is silent, whatever becomes of the keys meanwhile.
+// The address is polled until it stops answering, whatever happens to the keys meanwhile.
 asio::awaitable<bool> Namesake::runs_already(std::shared_ptr<const model::Settings> settings) const {
   const auto patience = world_.clock.now() + kLastProcessEndsWithin;
   const std::string api_url = address_of_another(*settings);

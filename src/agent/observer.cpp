@@ -96,7 +96,7 @@ void Observer::satisfy(const model::Needs& needs) {
   if (needs.failsafe_round) spawn_once("failsafe", ask_failsafe());
   if (needs.cut) spawn_once("cut", cut_stream(*needs.cut));
   if (needs.fence_command) spawn_once("fence_command", run_fence_command(*needs.fence_command));
-  for (const auto& name : needs.full_size_probes) spawn_once("full size to " + name.text, probe_full_size(name));
+  for (const auto& name : needs.full_size_probes) spawn_once("full-size probe of " + name.text, probe_full_size(name));
   probes_.keep(needs.probing);
 }
 
@@ -140,7 +140,7 @@ Milliseconds Observer::poll_deadline() const {
 asio::awaitable<void> Observer::cut_stream(model::Revision sync) {
   const auto cut = co_await world_.postgres.cut_stream();
   if (cut) cut_for_ = sync;
-  else world_.journal.log(ports::Level::kInfo, "replication has not ended for certain yet: " + cut.error().what);
+  else world_.journal.log(ports::Level::kInfo, "could not yet confirm that replication has stopped: " + cut.error().what);
 }
 
 asio::awaitable<void> Observer::run_fence_command(model::LeaderKey key) {
@@ -205,7 +205,7 @@ asio::awaitable<void> Observer::read_again(std::uint64_t term) {
   if (view) {
     fresh_term_ = term;
   } else {
-    world_.journal.log(ports::Level::kWarning, "could not read the store again after winning the lease: " + view.error().what);
+    world_.journal.log(ports::Level::kWarning, "could not read the store after acquiring the lease: " + view.error().what);
   }
 }
 
@@ -230,7 +230,7 @@ asio::awaitable<void> Observer::check_divergence(model::Upstream leader) {
 
 asio::awaitable<void> Observer::refresh() {
   auto refreshed = co_await world_.postgres.refresh(std::max<Milliseconds>(settings_->dynamic.timing.retry_timeout / 2, Milliseconds(500)));
-  if (!refreshed) world_.journal.log(ports::Level::kDebug, "status query: " + refreshed.error().what);
+  if (!refreshed) world_.journal.log(ports::Level::kDebug, "status query failed: " + refreshed.error().what);
 }
 
 asio::awaitable<void> Observer::read_control() {
@@ -241,7 +241,7 @@ asio::awaitable<void> Observer::read_control() {
 
 asio::awaitable<void> Observer::read_history(model::Timeline timeline) {
   auto read = co_await world_.postgres.read_history(timeline);
-  if (!read) world_.journal.log(ports::Level::kWarning, "timeline history: " + read.error().what);
+  if (!read) world_.journal.log(ports::Level::kWarning, "could not read the timeline history: " + read.error().what);
 }
 
 // Consent is counted from the send time of the round (docs/reference/invariants.md S14).

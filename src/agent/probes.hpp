@@ -1,4 +1,4 @@
-// The hosts that the last decision wants watched, and what their kernels have answered.
+// The hosts that the last decision asked to probe, and what their kernels have answered.
 #pragma once
 
 #include "agent/world.hpp"
@@ -9,7 +9,7 @@ class Probes {
  public:
   Probes(World world, Notify notify) : world_(world), notify_(std::move(notify)) {}
 
-  // Probes that are wanted as they are go on undisturbed.
+  // Probes whose settings have not changed continue undisturbed.
   void keep(const model::Probing& wanted);
   std::map<model::MemberName, model::HostState> hosts() const;
 

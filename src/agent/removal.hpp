@@ -1,4 +1,4 @@
-// A removed member does not come back by booting.
+// Keeps a removed member from rejoining the cluster when its host boots.
 #pragma once
 
 #include <optional>
@@ -9,7 +9,7 @@
 
 namespace matriarch::agent {
 
-// For an agent that starts: how it has to exit. Nothing: it may run.
+// How a starting agent has to exit, or nothing if it may run.
 std::optional<model::Exit> exit_if_removed(const model::Settings& settings, const model::Cluster* cluster,
                                            const model::PostgresNode& node);
 

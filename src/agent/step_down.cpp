@@ -24,7 +24,7 @@ using model::TaskRequest;
 
 namespace {
 
-// A SIGKILL that has not taken effect by then is reported; the watchdog decides.
+// If SIGKILL has not taken effect within this time, that is reported and the rest is left to the watchdog.
 constexpr Milliseconds kFenceLimit{5'000};
 constexpr Milliseconds kImmediateStopLimit{2'000};
 constexpr std::size_t kPlannedEndsKept = 16;
@@ -49,8 +49,8 @@ asio::awaitable<FinishedTask> StepDown::perform(TaskRequest request, Watcher wat
   co_return failed(request, "unknown demotion");
 }
 
-// Makes checkpoints while clients are still served, so that the stop itself is short. What they write during one
-// checkpoint is left to the next, so it is repeated as long as that halves the time.
+// Runs checkpoints while clients are still served, so that the stop itself is short. What the clients write during one
+// checkpoint is left to the next, so the checkpoint is repeated as long as its duration at least halves.
 asio::awaitable<void> StepDown::write_dirty_buffers() {
   constexpr Milliseconds kShortEnough{100};
   auto before = model::Instant::duration::max();
@@ -97,7 +97,7 @@ asio::awaitable<void> StepDown::hold_clients() {
 asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher watcher) {
   const auto began = world_.clock.now();
   co_await write_dirty_buffers();
-  // The candidate had caught up before the checkpoints. If it has not now, the rules judge the request again.
+  // The candidate had caught up before the checkpoints. If it has fallen behind, the rules evaluate the request again.
   const auto view = world_.store.view();
   const bool is_switchover =
       request.demote == DemoteMode::kGraceful && view && view->failover && view->failover->is_switchover();
@@ -105,12 +105,12 @@ asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher w
     const bool keeps_up = co_await a_successor_keeps_up();
     if (!keeps_up) {
       request.demote = DemoteMode::kInPlace;
-      co_return failed(request, "the candidate fell behind during the checkpoint; nothing was stopped");
+      co_return failed(request, "the candidate fell behind during the checkpoint; the primary was not stopped");
     }
   }
   const bool has_successor = request.demote == DemoteMode::kGraceful && !settings_->dynamic.standby_cluster;
   if (has_successor && !watcher.is_cancelled()) co_await pause_poolers();
-  if (watcher.is_cancelled()) co_return failed(request, "cancelled before the stop");
+  if (watcher.is_cancelled()) co_return failed(request, "cancelled before PostgreSQL was stopped");
   watcher.enter(TaskPhase::kStopping);
   CleanStop how{.hands_over = request.demote == DemoteMode::kGraceful,
                 .archives_last_wal = request.demote == DemoteMode::kCluster,
@@ -118,7 +118,7 @@ asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher w
   bool keeps_lease = false;
   how.keeps_lease = [&keeps_lease] { keeps_lease = true; };
   const auto stopped = co_await stop_cleanly(std::move(how));
-  // In a synchronous mode the rules know who has all confirmed commits, as after a crash.
+  // In synchronous mode the rules know which member has all acknowledged commits, as after a crash.
   const bool starts_again = keeps_lease && !settings_->dynamic.synchronous() && !watcher.is_cancelled() &&
                             world_.keeper.state().holds(world_.clock.now());
   if (starts_again) co_return co_await watcher.start_again();
@@ -126,7 +126,7 @@ asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher w
   co_return judged(request, stopped);
 }
 
-// Disables the watchdog once nothing writes, since no rule runs any more that would.
+// Disables the watchdog once the server can no longer write, since no rule runs any more that would disable it.
 asio::awaitable<ports::PostgresResult<void>> StepDown::leave() {
   is_leaving_ = true;
   const auto view = world_.store.view();
@@ -150,12 +150,13 @@ asio::awaitable<void> StepDown::give_way_if_stalled(bool is_overdue) {
   if (!is_stalled()) co_return;
   const auto successors = co_await ask_successors();
   if (!is_stalled() || !can_take_over(successors)) co_return;
-  std::string reason = "giving way in the stop: " +
-                       (is_overdue ? "it takes too long" : to_text(handicaps_of(world_.postgres.node()->troubles)));
+  std::string reason =
+      "killing PostgreSQL during shutdown, so that a standby can be promoted: " +
+      (is_overdue ? "the shutdown is taking too long" : to_text(handicaps_of(world_.postgres.node()->troubles)));
   world_.journal.log(ports::Level::kWarning, reason);
   const auto fenced = co_await world_.postgres.fence(std::move(reason), kImmediateStopLimit);
   if (!fenced && !fenced.error().is_dying) {
-    world_.journal.log(ports::Level::kError, "PostgreSQL could not be killed: " + fenced.error().what);
+    world_.journal.log(ports::Level::kError, "could not kill PostgreSQL: " + fenced.error().what);
     co_return;
   }
   serve_no_more();
@@ -172,8 +173,8 @@ bool StepDown::can_take_over(const Successors& successors) const {
   return succession::can_take_over(succession::position_of(*world_.postgres.node()), all);
 }
 
-// A fast stop ends only after every connected standby has received the shutdown checkpoint; then the lease goes back
-// with that position, and only then (docs/reference/invariants.md S8).
+// A fast shutdown ends only after every connected standby has received the shutdown checkpoint. Only then is the lease
+// released, with that position (docs/reference/invariants.md S8).
 asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop how) {
   ports::StopRequest stop{.mode = ports::StopMode::kFast, .archives_last_wal = how.archives_last_wal};
   if (settings_->dynamic.synchronous() && settings_->dynamic.primary_stop_timeout.count() > 0)
@@ -202,7 +203,7 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop ho
     if (is_proven) is_proven = co_await a_successor_has(stopped->last);
     if (!is_proven) {
       world_.journal.log(ports::Level::kWarning,
-                         "the candidate is not known to have all WAL: going on as after a crash");
+                         "could not confirm that the candidate has all WAL: proceeding as after a crash");
       how.keeps_lease();
       co_return ports::PostgresResult<void>();
     }
@@ -220,17 +221,18 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop ho
   co_return ports::PostgresResult<void>();
 }
 
-// After its last checkpoint the server writes nothing any more, but it lives until everything is archived. Nobody has
-// to wait for that once a successor has all there is. That includes the checkpoint, which comes a whole WAL file after
-// the last position: without it this node would have to be rewound.
+// After its last checkpoint the server writes nothing more, but it keeps running until all WAL is archived. There is no
+// need to wait for that once a successor has all WAL. This must include the checkpoint record, which comes a whole WAL
+// file after the last position: without it, this node would have to be rewound.
 asio::awaitable<void> StepDown::hand_over_while_archiving(std::shared_ptr<HandOver> under_way,
                                                           ports::ShutdownPositions end) {
-  constexpr Milliseconds kFirstPause{20}, kLongestPause{500};  // a successor that is down stays so for a while
+  constexpr Milliseconds kFirstPause{20}, kLongestPause{500};  // a successor that is down will be for a while
   Alarm pause(executor_, world_.clock);
   bool has_successor = false;
   for (Milliseconds between = kFirstPause; !has_successor && !under_way->has_stopped;
        between = std::min(between * 3 / 2, kLongestPause)) {
-    // Nobody writes meanwhile: a host that is gone gets little time, and slow ones more with each round.
+    // There is no primary meanwhile, so the timeout starts short, for a host that is down, and grows with each round,
+    // for a slow one.
     has_successor = co_await a_successor_has(model::Lsn{end.checkpoint.value + 1}, 15 * between);
     if (!has_successor) co_await pause.sleep_until(world_.clock.now() + between);
   }
@@ -243,7 +245,7 @@ asio::awaitable<void> StepDown::hand_over_while_archiving(std::shared_ptr<HandOv
   under_way->over.ring();
 }
 
-// Asks the candidate that the request names; without one every standby, since any of them may win.
+// Polls the candidate that the request names. Without a candidate it polls every standby, since any of them may win.
 asio::awaitable<StepDown::Successors> StepDown::ask_successors(Milliseconds patience) {
   const auto successors = std::make_shared<Successors>();
   const auto view = world_.store.view();
@@ -273,7 +275,7 @@ asio::awaitable<bool> StepDown::a_successor_has(model::Lsn last, Milliseconds pa
   co_return !successors.empty() && std::ranges::all_of(successors, is_complete);
 }
 
-// The store is unreachable: a clean stop as long as the lease allows; the guardian ends what is left of it.
+// For an unreachable store: a clean stop, for as long as the lease allows. The guardian kills whatever is left.
 asio::awaitable<FinishedTask> StepDown::stop_within_lease(TaskRequest request, Watcher watcher) {
   watcher.enter(TaskPhase::kStopping);
   const auto left = world_.keeper.state().valid_until - world_.clock.now() - world_.guardian.fence_budget();
@@ -282,7 +284,7 @@ asio::awaitable<FinishedTask> StepDown::stop_within_lease(TaskRequest request, W
       .mode = ports::StopMode::kFast, .limit = limit, .hides_unconfirmed = settings_->dynamic.synchronous()};
   auto stopped = co_await world_.postgres.stop(std::move(stop));
   if (!stopped) {
-    auto fenced = co_await world_.postgres.fence("the store is unreachable and the stop failed", kFenceLimit);
+    auto fenced = co_await world_.postgres.fence("the store is unreachable, and the shutdown failed", kFenceLimit);
     if (!fenced) co_return failed(request, fenced.error().what);
   }
   serve_no_more();
@@ -295,9 +297,9 @@ asio::awaitable<FinishedTask> StepDown::stop_at_once(TaskRequest request, Watche
                           .limit = std::min(settings_->dynamic.timing.retry_timeout, kImmediateStopLimit)};
   auto stopped = co_await world_.postgres.stop(std::move(stop));
   if (!stopped) {
-    auto fenced = co_await world_.postgres.fence("an immediate stop failed: " + stopped.error().what, kFenceLimit);
-    // Behind a disk that hangs, the processes end only when the disk answers. But SIGKILL is pending for them, so no
-    // client hears from them again.
+    auto fenced = co_await world_.postgres.fence("immediate shutdown failed: " + stopped.error().what, kFenceLimit);
+    // If a disk hangs, the processes end only when the disk responds. But SIGKILL is pending for them, so they never
+    // answer a client again.
     const bool answers_nobody = !fenced && fenced.error().is_dying && request.demote == DemoteMode::kImmediate;
     if (!fenced && !answers_nobody) co_return failed(request, fenced.error().what);
   }
@@ -328,13 +330,14 @@ asio::awaitable<void> StepDown::release(std::optional<model::Lsn> last, std::fun
     auto written = co_await world_.store.write_status(status, settings_->name, settings_->dynamic.timing.retry_timeout);
     if (!written)
       world_.journal.log(ports::Level::kWarning,
-                         "could not write the last position to /status: " + written.error().what);
+                         "could not write the last WAL position to /status: " + written.error().what);
   }
   world_.keeper.release(std::move(done));
 }
 
-// Waits until the view shows the release, since the rules would otherwise still take this node for the holder. A node
-// that leaves decides nothing any more, and waits only for one attempt: if that fails, the key goes with the session.
+// Waits until the view shows the release, since the rules would otherwise still consider this node the holder. A node
+// that is shutting down makes no more decisions, and waits for only one attempt: if that fails, the key disappears with
+// the session.
 asio::awaitable<void> StepDown::give_lease_back(std::optional<model::Lsn> last) {
   const auto was_tried = std::make_shared<bool>(false);
   std::function<void()> done = [] {};

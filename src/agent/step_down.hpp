@@ -1,5 +1,5 @@
-// How this node stops leading, whoever wants it to. The order is always the same: PostgreSQL stops, the page says that
-// it may not write, the role changes, the last position is written, and the lease goes back.
+// Demotes this node, whatever the reason. The order is always the same: PostgreSQL stops, the guardian's page says that
+// it may not write, the role changes, the last WAL position is written, and the lease is released.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -23,10 +23,10 @@ class StepDown {
   StepDown(boost::asio::any_io_executor executor, World world);
 
   void apply(std::shared_ptr<const model::Settings> settings) { settings_ = std::move(settings); }
-  // Something happened in the store: whoever waits for it looks again.
+  // Wakes the code that waits for a change in the store.
   void stir() { stirred_.ring(); }
 
-  // The calling task's side: it hears how far the demotion is, and knows whether it was called off.
+  // The calling task, which is told the phase of the demotion and knows whether it was cancelled.
   struct Watcher {
     std::function<void(model::TaskPhase)> enter;
     std::function<bool()> is_cancelled;
@@ -34,18 +34,18 @@ class StepDown {
         start_again;  // the task becomes the start of a primary
   };
   boost::asio::awaitable<model::FinishedTask> perform(model::TaskRequest request, Watcher watcher);
-  // Before a planned stop of the primary, where there are poolers: a checkpoint while clients are served, then the
-  // pause.
+  // Called before a planned stop of the primary. If there are poolers, runs a checkpoint while clients are still
+  // served, and then pauses the poolers.
   boost::asio::awaitable<void> hold_clients();
-  // The planned end of this node, whether it leads or not.
+  // The planned shutdown of this node, whether or not it is the primary.
   boost::asio::awaitable<ports::PostgresResult<void>> leave();
-  // Runs beside leave(), when no rule runs any more, and does what `disk-stalls-and-successor-ready` does at other
-  // times. A stop that is overdue counts as stalled.
+  // Runs concurrently with leave(), when no rule runs any more, and does what `disk-stalls-and-successor-ready` does at
+  // other times. An overdue stop counts as stalled.
   boost::asio::awaitable<void> give_way_if_stalled(bool is_overdue);
-  // Everything of PostgreSQL dies now; the lease stays.
+  // Kills all PostgreSQL processes at once. The lease is kept.
   boost::asio::awaitable<ports::PostgresResult<void>> fence(std::string reason);
-  // The last two steps, for a server that has stopped. The position is written first, so that it is there when the key
-  // is gone.
+  // The last two steps, for a server that has stopped. The position is written first, so that it is in the store by the
+  // time the leader key disappears.
   boost::asio::awaitable<void> release(std::optional<model::Lsn> last, std::function<void()> done);
 
  private:
@@ -56,15 +56,16 @@ class StepDown {
     bool archives_last_wal = false;
     std::function<void()> writes_no_more = [] {};
     std::function<void()> handed_over = [] {};
-    std::function<void()> keeps_lease = {};  // given: after a fence the lease goes back only if a successor has all WAL
+    // If set, the lease is released after a fence only if a successor has all WAL.
+    std::function<void()> keeps_lease = {};
   };
   struct HandOver {
     HandOver(boost::asio::any_io_executor executor, ports::Clock& clock, CleanStop its)
         : over(std::move(executor), clock), how(std::move(its)) {}
-    Alarm over;  // rings when the lease was given back
+    Alarm over;  // rings when the lease has been released
     CleanStop how;
     bool gives_back = false;
-    bool has_stopped = false;  // or the stop has failed, or was called off
+    bool has_stopped = false;  // also set if the stop failed or was cancelled
   };
   boost::asio::awaitable<Outcome> hand_over(model::TaskRequest request, Watcher watcher);
   boost::asio::awaitable<void> write_dirty_buffers();

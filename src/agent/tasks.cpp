@@ -72,7 +72,7 @@ void Tasks::fence(std::string reason) {
 // Of a task that has not wound down: its end no longer counts.
 void Tasks::disown() {
   ++serial_;
-  if (running_ && when_done_) std::exchange(when_done_, nullptr)(failed(running_->request, "given up"));
+  if (running_ && when_done_) std::exchange(when_done_, nullptr)(failed(running_->request, "abandoned"));
 }
 
 bool Tasks::is_called_off(std::uint64_t serial) const { return serial != serial_ || !running_ || running_->cancelled; }
@@ -132,7 +132,7 @@ void Tasks::record_failure(const FinishedTask& finished) {
 
 void Tasks::enter(TaskPhase phase) {
   if (running_) running_->phase = phase;
-  notify_("task went on");
+  notify_("task progressed");
 }
 
 asio::awaitable<FinishedTask> Tasks::perform(TaskRequest request) {
@@ -213,7 +213,7 @@ asio::awaitable<FinishedTask> Tasks::clone(TaskRequest request) {
 asio::awaitable<FinishedTask> Tasks::restart(TaskRequest request) {
   const auto serial = serial_;
   co_await step_down_.hold_clients();
-  if (is_called_off(serial)) co_return failed(request, "cancelled before the stop");
+  if (is_called_off(serial)) co_return failed(request, "cancelled before PostgreSQL was stopped");
   co_return judged(request, co_await world_.postgres.restart(request.timeout));
 }
 
@@ -250,7 +250,7 @@ asio::awaitable<ports::PostgresResult<model::Timeline>> Tasks::claim_timeline() 
   note_timeline(world_.store.view()->newest_timeline());
   model::Timeline newest = newest_timeline_;
   if (newest.value > here->value + kMostTimelinesMissed) {
-    world_.journal.log(ports::Level::kError, fmt::format("the store tells of timeline {}, which cannot be: this node is on timeline {}", newest, *here));
+    world_.journal.log(ports::Level::kError, fmt::format("ignoring the implausible timeline {} in the store: this node is on timeline {}", newest, *here));
     newest = *here;
   }
   model::Timeline next{std::max(newest, *here).value + 1};
@@ -258,7 +258,7 @@ asio::awaitable<ports::PostgresResult<model::Timeline>> Tasks::claim_timeline() 
   const model::OtherSite other = model::other_site_in(settings_->dynamic.document);
   if (other.exists() && (next.value + other.term) % 2 != 0) ++next.value;
   auto claimed = co_await world_.store.claim_timeline(next, settings_->name, settings_->dynamic.timing.retry_timeout);
-  if (!claimed) co_return std::unexpected(ports::PostgresError{.what = fmt::format("timeline {} could not be claimed: {}", next, claimed.error().what)});
+  if (!claimed) co_return std::unexpected(ports::PostgresError{.what = fmt::format("could not reserve timeline {} in the store: {}", next, claimed.error().what)});
   co_return next;
 }
 
@@ -292,7 +292,7 @@ asio::awaitable<FinishedTask> Tasks::promote(TaskRequest request) {
   if (!timeline) co_return refused(timeline.error().what);
   const auto lease = world_.keeper.state();
   if (!lease.armed || lease.valid_until < world_.clock.now() + kPromoteBudget + world_.guardian.fence_budget()) {
-    co_return refused("the lease is too short for a promotion");
+    co_return refused("too little of the lease remains for a promotion");
   }
   if (is_called_off(serial)) co_return failed(request, "cancelled before the promotion");
   signalled_ = {lease.term, *timeline};
@@ -319,7 +319,7 @@ asio::awaitable<FinishedTask> Tasks::rewind(TaskRequest request) {
   finished.rewind_impossible = !rewound && rewound.error().impossible;
   if (finished.rewind_impossible && (settings_->postgresql.remove_data_directory_on_rewind_failure ||
                                      settings_->postgresql.remove_data_directory_on_diverged_timelines)) {
-    auto discarded = co_await world_.postgres.discard_data("the rewind failed: " + finished.error);
+    auto discarded = co_await world_.postgres.discard_data("pg_rewind failed: " + finished.error);
     if (!discarded) finished.error += "; " + discarded.error().what;
   }
   co_return finished;

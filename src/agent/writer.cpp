@@ -76,7 +76,7 @@ void Writer::release(const model::ReleaseLease& action) {
   std::function<void()> done = [this] {
     asio::post(executor_, [this] {
       under_way_.erase(WriteKind::kReleaseLease);
-      notify_("lease given back");
+      notify_("lease released");
     });
   };
   asio::co_spawn(executor_, step_down_.release(action.optime, std::move(done)), EndsTheAgent{});

@@ -52,7 +52,7 @@ void HttpPeers::apply_settings(std::shared_ptr<const model::Settings> settings) 
   if (context) {
     tls_ = *context;
   } else {
-    warn_("members with TLS cannot be asked: " + context.error().what);
+    warn_("cannot connect to members that use TLS: " + context.error().what);
     tls_ = nullptr;
   }
   clients_.clear();
@@ -186,7 +186,7 @@ asio::awaitable<model::Result<std::string, std::string>> HttpPeers::fetch(std::s
   net::HttpRequest request{.method = "POST"};
   auto response = co_await ask(std::move(api_url), std::move(path), std::move(request), deadline, nullptr, longest);
   if (!response) co_return std::unexpected(response.error().what);
-  if (response->status != 200) co_return std::unexpected(fmt::format("its API answers with status {}", response->status));
+  if (response->status != 200) co_return std::unexpected(fmt::format("its REST API returned status {}", response->status));
   co_return std::move(response->body);
 }
 

@@ -9,10 +9,11 @@ namespace matriarch::ports {
 class Poolers {
  public:
   virtual ~Poolers() = default;
-  // Before the primary is handed over or restarted. Returns when their clients' transactions have ended, or the time
-  // for that is over. New ones wait until a primary serves again, whichever it is: the caller has nothing to undo.
+  // Called before a switchover or a restart of the primary. Returns when the clients' transactions have ended, or the
+  // time allowed for that is over. New transactions wait until any primary serves again, so the caller has nothing to
+  // undo.
   virtual boost::asio::awaitable<void> hold_clients(std::function<bool()> another_serves) = 0;
-  // Before the agent ends: until they go on.
+  // Called before the agent exits. Waits until the poolers have resumed.
   virtual boost::asio::awaitable<void> await_release() = 0;
 };
 

@@ -1,4 +1,4 @@
-// A session with a server or a pooler, for who asks again and again.
+// A session with a server or a pooler, for callers that query repeatedly.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -12,13 +12,13 @@
 
 namespace matriarch::ports {
 
-// It connects when it has to, and blocks nothing. One question at a time.
+// It connects when necessary, and never blocks. One query at a time.
 class SqlSession {
  public:
   using Answer = std::expected<std::vector<std::map<std::string, std::string>>, std::string>;  // rows, by column
   virtual ~SqlSession() = default;
   virtual boost::asio::awaitable<Answer> ask(std::string sql, std::chrono::milliseconds limit) = 0;
-  // The value of a setting as the other side last reported it (ParameterStatus). Empty: it has not.
+  // The value of a setting as the server last reported it (ParameterStatus), or empty if it has not been reported.
   virtual std::string reported(const std::string& setting) const = 0;
 };
 using OpenSession = std::function<std::unique_ptr<SqlSession>(std::map<std::string, std::string> conninfo)>;

@@ -28,7 +28,7 @@ void leave_reason(const std::string& run_directory, std::string_view process, co
   std::ofstream(file_of_reason(run_directory, process)) << reason;
 }
 
-// Mostly there is no such file, so a failure is ignored.
+// Usually there is no such file, so a failure is ignored.
 void outdate_reason(const std::string& run_directory, std::string_view process) {
   (void)std::rename(file_of_reason(run_directory, process).c_str(),
                     file_of_reason(run_directory, process, true).c_str());
@@ -41,7 +41,7 @@ std::string reason_of_end(const std::string& run_directory, std::string_view pro
 Endings::Endings(std::string run_directory, ports::Journal& journal)
     : run_directory_(std::move(run_directory)), journal_(journal) {
   auto page = guardian::open_page(run_directory_);
-  if (!page) return;  // nor does this agent get any further
+  if (!page) return;  // without the page, this agent will not get far either
   const guardian::Acknowledgement told = page_.emplace(std::move(*page)).acknowledgement().read().value;
   store_starts_ = told.store_starts;
   outdate_reason(run_directory_, "agent");
@@ -56,7 +56,7 @@ void Endings::follow_store() {
     tell("store", told.value.store_ended_with);
 }
 
-// SIGUSR2 asks an agent to begin anew, and ends one that has no handler yet.
+// SIGUSR2 asks an agent to restart, and kills an agent that has no handler yet.
 void Endings::tell(std::string_view process, int code) {
   const std::string past = file_of_reason(run_directory_, process, true);
   std::string reason = reason_of_end(run_directory_, process);
@@ -65,8 +65,8 @@ void Endings::tell(std::string_view process, int code) {
   if (code == kBySignal + SIGUSR2 || (code == 0 && reason.empty())) return;
   if (code > kBySignal)
     reason = fmt::format("it was killed by signal {}{}", code - kBySignal,
-                         code == kBySignal + SIGKILL ? ", as by the kernel when memory runs out" : "");
-  if (reason.empty()) reason = fmt::format("exit code {}; the log of the service has more", code);
+                         code == kBySignal + SIGKILL ? ", possibly by the kernel's OOM killer" : "");
+  if (reason.empty()) reason = fmt::format("exit code {}; see the service's log for details", code);
   const bool is_in_a_loop = std::exchange(last_told_, reason) == reason && code < kBySignal;
   if (!is_in_a_loop) journal_.event("process_ended", {{"process", process}, {"reason", reason}});
 }

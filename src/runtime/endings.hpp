@@ -1,5 +1,5 @@
-// Why the agent or the store has ended. Each leaves its reason in the run directory, and the guardian has the exit
-// code; from there both reach `status`.
+// Why the agent or the store has exited. Each leaves its reason in the run directory, and the guardian has the exit
+// code. `status` shows both.
 #pragma once
 
 #include <optional>
@@ -10,19 +10,19 @@
 
 namespace matriarch::runtime {
 
-// `process` is "agent" or "store". The log has the reason too, so a failure to write it is passed over.
+// `process` is "agent" or "store". The log has the reason too, so a failure to write the file is ignored.
 void leave_reason(const std::string& run_directory, std::string_view process, const std::string& reason);
-// The process works again: its reason is of the past.
+// Marks the reason as past, because the process works again.
 void outdate_reason(const std::string& run_directory, std::string_view process);
-// Empty: it runs, or was stopped or killed.
+// Empty if the process is running, or was stopped or killed.
 std::string reason_of_end(const std::string& run_directory, std::string_view process);
 
-// The agent's part: an event for each end that nobody asked for.
+// The agent's part: records an event for each unexpected exit.
 class Endings {
  public:
-  // Tells of the agent before this one.
+  // Reports how the previous agent exited.
   Endings(std::string run_directory, ports::Journal& journal);
-  // After each decision.
+  // Call this after each decision.
   void follow_store();
 
  private:

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kLongestEventFile = 64U << 20;
 constexpr std::chrono::seconds kHangsAfter{30};
-constexpr std::chrono::milliseconds kBetweenSyncs{20};  // a flood of events is not one of fsyncs
+constexpr std::chrono::milliseconds kBetweenSyncs{20};  // a flood of events must not flood the disk with fsyncs
 
 bool append_durably(const std::string& path, std::string_view text) {
   const system::Fd file(::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW));
@@ -42,7 +42,7 @@ system::SystemResult<std::string> lasting_directory(const std::vector<std::strin
     if (!first_error) first_error = made.error();
   }
   return std::unexpected(
-      first_error.value_or(system::SystemError{ENODEV, "find a lasting volume for " + candidates.at(0)}));
+      first_error.value_or(system::SystemError{ENODEV, "find a persistent volume for " + candidates.at(0)}));
 }
 
 EventFile::EventFile(Place place, std::size_t budget, std::uint64_t first_id, std::chrono::milliseconds retry_after,
@@ -70,7 +70,8 @@ std::vector<model::RecordedEvent> EventFile::after(std::uint64_t id, std::size_t
 
 std::string EventFile::trouble() const {
   const std::lock_guard lock(mutex_);
-  return busy_since_ && std::chrono::steady_clock::now() > *busy_since_ + kHangsAfter ? "the disk hangs" : trouble_;
+  return busy_since_ && std::chrono::steady_clock::now() > *busy_since_ + kHangsAfter ? "the disk is not responding"
+                                                                                      : trouble_;
 }
 
 bool EventFile::flush(std::chrono::milliseconds patience) {

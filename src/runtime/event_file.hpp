@@ -1,4 +1,4 @@
-// A book of events and its file. Only a thread of its own touches the disk, which may be slow, full or hanging.
+// A book of events and its file. Only a dedicated thread touches the disk, which may be slow, full or hanging.
 #pragma once
 
 #include <chrono>
@@ -14,14 +14,14 @@
 
 namespace matriarch::runtime {
 
-// Any thread.
+// May be used from any thread.
 class EventFile {
  public:
   // Makes the file's directory and returns its path. Called on the writing thread, and again after each failure.
   using Place = std::function<system::SystemResult<std::string>()>;
 
-  // What earlier runs left appears as soon as it is read. The file takes at most twice the budget. With `collect_for`,
-  // that long passes between two writes, unless somebody calls flush().
+  // The events of earlier runs appear as soon as they have been read. The file grows to at most twice the budget. With
+  // `collect_for`, that much time passes between two writes, unless flush() is called.
   EventFile(Place place, std::size_t budget, std::uint64_t first_id,
             std::chrono::milliseconds retry_after = std::chrono::seconds(5),
             std::chrono::milliseconds collect_for = {});
@@ -29,15 +29,15 @@ class EventFile {
   // REQUIRES: ids grow, from `first_id` on.
   void add(const model::RecordedEvent& event);
   std::vector<model::RecordedEvent> after(std::uint64_t id, std::size_t last = model::EventBook::kAll) const;
-  // Why events do not reach the disk. Empty: they do.
+  // Why events do not reach the disk, or empty if they do.
   std::string trouble() const;
-  // Whether all is on the disk before that time has passed. Does not wait for a disk that has failed.
+  // True if all events are on disk within `patience`. Does not wait for a disk that has failed.
   bool flush(std::chrono::milliseconds patience);
 
  private:
   void keep(const std::stop_token& stop);
   system::SystemResult<void> load();
-  system::SystemResult<std::uint64_t> write();  // up to which id
+  system::SystemResult<std::uint64_t> write();  // returns the last id written
 
   const Place place_;
   const std::size_t budget_;
@@ -47,19 +47,19 @@ class EventFile {
   mutable std::mutex mutex_;  // never held across a system call
   std::condition_variable_any changed_;
   model::EventBook book_;
-  std::optional<std::uint64_t> written_;  // nothing: the file may be torn, and is replaced as a whole
+  std::optional<std::uint64_t> written_;  // if empty, the file may be torn, and is rewritten
   std::optional<std::chrono::steady_clock::time_point> busy_since_;
   std::string trouble_;
   bool is_flushed_ = false;
 
-  std::string path_;  // these three are the thread's
+  std::string path_;  // these three belong to the writing thread
   std::size_t size_ = 0;
   bool is_loaded_ = false;
   std::jthread thread_;
 };
 
-// The first of these directories that exists, else the first that can be made. One that a reboot or a new container
-// would empty is passed over, unless PostgreSQL's data are no better off.
+// The first of these directories that exists, or else the first that can be created. A directory that a reboot or a new
+// container would empty is skipped, unless the same would happen to PostgreSQL's data.
 system::SystemResult<std::string> lasting_directory(const std::vector<std::string>& candidates,
                                                     const std::string& data_dir);
 

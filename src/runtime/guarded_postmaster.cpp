@@ -86,7 +86,7 @@ asio::awaitable<model::Result<void, std::string>> GuardedPostmaster::fence(guard
   if (answer->kind == MessageKind::kRefused) co_return std::unexpected(refusal(*answer));
   while (!is_gone(postmaster)) {
     if (std::chrono::steady_clock::now() >= deadline) {
-      co_return std::unexpected(std::string("SIGKILL is pending for processes of PostgreSQL that the kernel holds"));
+      co_return std::unexpected(std::string("SIGKILL is pending for PostgreSQL processes that are blocked in the kernel"));
     }
     co_await pause(executor_, kBetweenLooks);
   }

@@ -102,7 +102,7 @@ asio::awaitable<model::Result<void, ports::GuardianError>> GuardianClient::arm(s
   const auto looked = co_await line_.ask(look, std::move(none), timeout);
   if (!looked) co_return std::unexpected(ports::GuardianError{.what = looked.error()});
   if (acknowledgement().armed_term != term) {
-    co_return std::unexpected(ports::GuardianError{.what = "the guardian does not watch this lease: it ends too soon, or is not the one on the page"});
+    co_return std::unexpected(ports::GuardianError{.what = "the guardian is not watching this lease: the lease expires too soon, or is not the one in the guardian's shared memory"});
   }
   co_return model::Result<void, ports::GuardianError>();
 }

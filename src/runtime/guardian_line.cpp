@@ -70,7 +70,7 @@ asio::awaitable<Answer> GuardianLine::Wire::ask(ControlMessage message, std::vec
     if (cancelled) break;
   }
   if (waiting.answer) co_return *std::move(waiting.answer);
-  co_return std::unexpected(std::string("the guardian gave no answer in time"));
+  co_return std::unexpected(std::string("the guardian did not respond in time"));
 }
 
 void GuardianLine::Wire::on_news(std::function<void(const ControlMessage&)> callback) {
@@ -129,7 +129,7 @@ bool GuardianLine::Wire::take_messages() {
       continue;
     }
     if (!received && received.error().code == EAGAIN) return true;
-    hang_up(received ? "the guardian hung up" : received.error().message());
+    hang_up(received ? "the guardian closed the connection" : received.error().message());
     return false;
   }
 }

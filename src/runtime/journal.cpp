@@ -57,7 +57,7 @@ Journal::Journal(const model::LogSettings& settings, std::string file_name)
   if (auto applied = apply(settings); !applied) {
     model::LogSettings plain;
     (void)apply(plain);  // stderr cannot fail
-    log(ports::Level::kError, "logging goes to stderr: " + applied.error());
+    log(ports::Level::kError, "logging to stderr instead: " + applied.error());
   }
 }
 

@@ -18,7 +18,7 @@ bool serves_as_leader(const model::Observation& seen) {
 std::string cause_of_demotion(model::DemoteMode mode, const model::Decision& decision) {
   switch (mode) {
     case model::DemoteMode::kGraceful:
-      return "an operator asked for another leader";
+      return "an operator requested a change of leader";
     case model::DemoteMode::kOffline:
       return "it could not reach the store";
     case model::DemoteMode::kImmediate:
@@ -64,8 +64,8 @@ void LeadEvents::note(const model::RecordEvent& event) {
   if (event.kind == "promoted") leads_ = true;
   if (!trouble_.empty()) return;
   const std::string reason = model::text_at(event.details, "reason");
-  if (event.kind == "postgres_died") trouble_ = "PostgreSQL crashed or was stopped by hand";
-  if (event.kind == "unresponsive") trouble_ = "PostgreSQL had to be stopped, as " + reason;
+  if (event.kind == "postgres_died") trouble_ = "PostgreSQL crashed or was stopped manually";
+  if (event.kind == "unresponsive") trouble_ = "PostgreSQL had to be stopped, since " + reason;
   if (event.kind == "disk_stalled" || event.kind == "gave_way") trouble_ = reason;
 }
 

@@ -1,4 +1,5 @@
-// When this node begins to lead, and why it ends, read from its decisions: so no rule can forget to tell.
+// Records when this node becomes the leader and why it steps down. Both are derived from its decisions, so no rule can
+// forget to report them.
 #pragma once
 
 #include <string>
@@ -8,11 +9,11 @@
 
 namespace matriarch::runtime {
 
-// Records `leading` (unless `promoted` says it) and `stepping_down`, in turns; and `agent_stopping`.
+// Records `leading` (unless `promoted` covers it) and `stepping_down` alternately, and `agent_stopping`.
 class LeadEvents {
  public:
   explicit LeadEvents(ports::Journal& journal) : journal_(journal) {}
-  // Each decision, in order.
+  // Call this with each decision, in order.
   void follow(const model::Observation& seen, const model::Decision& decision);
 
  private:
@@ -23,7 +24,7 @@ class LeadEvents {
   bool leads_ = false;
   bool has_lock_ = false, awaits_promotion_ = false;
   std::string predecessor_;
-  std::string because_;  // model::Takeover::because. The leader of a standby cluster has no event `promoted` for it
+  std::string because_;  // model::Takeover::because, for a standby leader, which has no `promoted` event
   std::string trouble_;  // the first thing that went wrong since it last served
 };
 

@@ -14,7 +14,7 @@ namespace {
 spdlog::file_event_handlers giving(mode_t mode) {
   spdlog::file_event_handlers handlers;
   handlers.after_open = [mode](const spdlog::filename_t& path, std::FILE* file) {
-    if (::fchmod(::fileno(file), mode) != 0) throw spdlog::spdlog_ex("the mode of " + path + " cannot be set", errno);
+    if (::fchmod(::fileno(file), mode) != 0) throw spdlog::spdlog_ex("could not set the mode of \"" + path + "\"", errno);
   };
   return handlers;
 }

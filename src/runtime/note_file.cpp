@@ -11,7 +11,8 @@ std::optional<boost::json::value> NoteFile::read() {
   boost::system::error_code damaged;
   auto written = boost::json::parse(system::read_file(path_, 1 << 16).value_or(""), damaged);
   if (damaged) {
-    journal_.log(ports::Level::kWarning, path_ + " cannot be read: what the last agent noted there is lost");
+    journal_.log(ports::Level::kWarning,
+                 path_ + " cannot be read: the state that the previous agent saved there is lost");
     return std::nullopt;
   }
   kept_ = written;
@@ -27,8 +28,7 @@ void NoteFile::keep(const boost::json::value& note) {
     const auto written = system::write_atomically(path_, text);
     is_unwritten_ = !written;
     if (!std::exchange(has_warned_, !written) && !written)
-      journal_.log(ports::Level::kWarning,
-                   "a note for the next agent could not be written: " + written.error().message());
+      journal_.log(ports::Level::kWarning, "could not save state for the next agent: " + written.error().message());
   };
   written_ = std::async(std::launch::async, std::move(write));
 }

@@ -16,9 +16,10 @@ class NoteFile {
  public:
   NoteFile(std::string path, ports::Journal& journal) : path_(std::move(path)), journal_(journal) {}
 
-  // What the last agent left: null if it had taken its note back, nothing if it left no word.
+  // What the last agent left: null if it had withdrawn its note, and nothing if there is no readable note.
   std::optional<boost::json::value> read();
-  // Returns at once: the run directory may be on a disk that hangs. After a failed write, the next call tries again.
+  // Returns at once, because the run directory may be on a disk that hangs. After a failed write, the next call tries
+  // again.
   void keep(const boost::json::value& note);
 
  private:
@@ -26,7 +27,7 @@ class NoteFile {
   ports::Journal& journal_;
   boost::json::value kept_;
   std::atomic<bool> is_unwritten_ = false;
-  bool has_warned_ = false;  // of the writes, which take turns
+  bool has_warned_ = false;  // used only by the writes, which run one at a time
   std::future<void> written_;
 };
 

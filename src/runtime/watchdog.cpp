@@ -32,8 +32,8 @@ void Watchdog::apply_settings(const model::WatchdogSettings& settings, const mod
     if (device_ && !switch_off && (settings.device != settings_.device || settings.driver != settings_.driver)) {
       switch_off = !has_no_way_out_ && ::access(settings.device.c_str(), W_OK) == 0;
       if (!switch_off) {
-        warn_(fmt::format("watchdog.device: the one that is open stays in use, because {}",
-                          has_no_way_out_ ? "it cannot be disabled before the host restarts" : settings.device + " is missing or may not be written"));
+        warn_(fmt::format("watchdog.device: the currently open device stays in use, because {}",
+                          has_no_way_out_ ? "it cannot be disabled before the host restarts" : settings.device + " is missing or not writable"));
       }
     }
     // A running device takes a new timeout with its next ping, together with a fresh lease.
@@ -71,8 +71,7 @@ bool Watchdog::activate() {
   if (slack_is_negative()) {
     const bool is_missed = settings_.mode == model::WatchdogMode::kRequired || system::exists(settings_.device);
     if (is_missed && !std::exchange(said_unsupported_, true)) {
-      warn_(fmt::format("Watchdog not supported because leader TTL {} s is less than 2x loop_wait {} s, or too short for safety_margin: the device would have to bite "
-                        "after {} s, sooner than the next loop. watchdog.safety_margin: -1 takes half of the ttl",
+      warn_(fmt::format("Watchdog not supported because leader TTL {} s is less than 2x loop_wait {} s, or too short for safety_margin: the device would have to reset the host after {} s, sooner than the next loop. Set watchdog.safety_margin to -1 to use half of the ttl",
                         std::chrono::duration<double>(timing_.ttl).count(), std::chrono::duration<double>(timing_.loop_wait).count(), std::max<std::int64_t>(std::min(configured_timeout(), wanted_timeout()).count(), 0)));
     }
     return settings_.mode != model::WatchdogMode::kRequired;
@@ -105,7 +104,7 @@ void Watchdog::tell_how_it_ends() {
   if (has_no_way_out_) {
     warn_(fmt::format("Watchdog {} can't be disabled (nowayout): the machine resets when this service ends", settings_.device));
   } else if (info && !info->has_magic_close) {
-    warn_(fmt::format("Watchdog {} is disabled by the end of this process, however it ends: it guards only against a machine that hangs", settings_.device));
+    warn_(fmt::format("Watchdog {} is disabled whenever this process exits, even by a crash: it only protects against a host that hangs", settings_.device));
   }
 }
 

@@ -169,7 +169,7 @@ std::expected<std::string, std::string> make_run_directory(const model::Settings
       continue;
     }
     if (status.st_uid != ::geteuid() || ::chmod(directory.c_str(), 0700) != 0) {
-      why += fmt::format("{}{}: belongs to somebody else", why.empty() ? "" : "; ", directory);
+      why += fmt::format("{}{}: owned by another user", why.empty() ? "" : "; ", directory);
       continue;
     }
     return directory;

@@ -18,7 +18,8 @@
 namespace matriarch::node {
 namespace {
 
-// The guardian hands them to no child, but what the service was started with stays in the inheritable set.
+// The guardian passes these capabilities to no child, but those that the service was started with stay in the
+// inheritable set.
 bool service_has_network_rights() {
   constexpr unsigned kNeeded = (1U << CAP_NET_ADMIN) | (1U << CAP_NET_RAW);
   __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
@@ -26,7 +27,7 @@ bool service_has_network_rights() {
   return ::syscall(SYS_capget, &header, sets.data()) == 0 && (sets[0].inheritable & kNeeded) == kNeeded;
 }
 
-// Of the file as the next start will read it, with the keys that a reload leaves alone.
+// Checks the file as the next start will read it, including the keys that a reload ignores.
 std::vector<std::string> obstacles_to_a_start(const Configuration& configuration) {
   settings::DynamicSources dynamic;
   dynamic.store = configuration.settings()->dynamic.document;
@@ -37,15 +38,15 @@ std::vector<std::string> obstacles_to_a_start(const Configuration& configuration
   }
   const std::string& programs = next.settings.postgresql.bin_dir;
   if (!programs.empty() && ::access(programs.c_str(), X_OK) != 0)
-    found.push_back("postgresql.bin_dir: " + programs + " is not there or cannot be entered");
+    found.push_back("postgresql.bin_dir: " + programs + " does not exist or is not accessible");
   const auto& vip = next.settings.vip;
   if (vip.address.empty()) return found;
   if (::if_nametoindex(vip.interface.c_str()) == 0)
     found.push_back("matriarch.vip.interface: this host has no interface " + vip.interface + "; `ip link` lists them");
   if (!service_has_network_rights()) {
     found.emplace_back(
-        "matriarch.vip needs two capabilities that this service was not started with: first run `systemctl edit` for "
-        "it, and add AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW below [Service]");
+        "matriarch.vip needs two capabilities that this service was not started with: run `systemctl edit` for the "
+        "service, and add AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW under [Service]");
   }
   return found;
 }
@@ -63,7 +64,7 @@ void follow_log_settings(const std::stop_token& stop, Configuration configuratio
   for (int number = 0; ::sigwait(&signals, &number) == 0 && !stop.stop_requested();) {
     const auto made = configuration.make(std::nullopt, true);
     const auto applied = made.and_then([&](const auto& read) { return journal.apply(read->log); });
-    if (!applied) journal.log(ports::Level::kError, "store: its log stays as it was: " + applied.error());
+    if (!applied) journal.log(ports::Level::kError, "store: could not apply the new log settings: " + applied.error());
   }
 }
 
@@ -76,7 +77,7 @@ std::vector<std::string> finish_reload(const Configuration& configuration, runti
     record(reason);
   };
   if (const auto applied = journal.apply(configuration.settings()->log); !applied)
-    complain("the log stays as it was: " + applied.error());
+    complain("could not apply the new log settings: " + applied.error());
   std::set<std::string> told;
   for (const auto& warning : configuration.warnings()) {
     if (!told.insert(warning).second) continue;
@@ -99,7 +100,7 @@ boost::json::array unfinished_renewal(const Configuration& configuration) {
   boost::json::array findings;
   if (!settings->authority_keyfile.empty() &&
       node_files::has_former_authority(node_files::read_pem(settings->restapi.tls.cafile).value_or("")))
-    findings.push_back(boost::json::object{{"says", "still trusts the cluster's former authority"}});
+    findings.push_back(boost::json::object{{"says", "still trusts the cluster's old CA"}});
   if (settings->uses_embedded_store() &&
       !node_files::store_secrets(configuration.source()).value_or(node_files::SecretPair()).second.empty())
     findings.push_back(boost::json::object{{"says", "still accepts two secrets for the store"}});

@@ -78,7 +78,8 @@ std::vector<checks::FsyncTime> time_disks(const model::Settings& settings) {
   return disks;
 }
 
-// The store has tried its own port: a connection without a handshake would be a warning in the other's log.
+// The store's port is not tried here, since a connection without a handshake would log a warning on the other member.
+// The store has already tried it.
 HostTroubles try_ports(const model::Settings& settings, const model::Cluster& cluster,
                        const checks::StoreMembers& store_members) {
   std::map<std::string, model::HostPort> ports;
@@ -86,16 +87,16 @@ HostTroubles try_ports(const model::Settings& settings, const model::Cluster& cl
   for (const auto& [name, member] : cluster.members) {
     if (name == settings.name) continue;
     if (const auto url = net::parse_http_url(member.api_url, 8008))
-      ports["the API of " + name.text] = {url->host, url->port};
+      ports["the REST API of " + name.text] = {url->host, url->port};
     if (const auto address = model::address_of_conn_url(member.conn_url); address && member.is_running())
-      ports["PostgreSQL of " + name.text] = *address;
+      ports["PostgreSQL on " + name.text] = *address;
   }
   for (const auto& [what, why] : host::closed_ports(ports))
     add_trouble(closed,
                 fmt::format("cannot reach {} at {}, port {}: {}", what, ports[what].host, ports[what].port, why));
   for (const auto& member : store_members.all) {
     if (!member.is_alive && (member.is_witness || cluster.members.contains(model::MemberName(member.name))))
-      add_trouble(closed, fmt::format("cannot reach the store of {} at {}", member.name, member.address));
+      add_trouble(closed, fmt::format("cannot reach the store on {} at {}", member.name, member.address));
   }
   return closed;
 }
@@ -123,7 +124,7 @@ std::vector<checks::CertificateFile> read_certificates(const model::Settings& se
   return certificates;
 }
 
-// Only whether it archives is told: archive_command may hold a secret.
+// Reports only whether the server archives, because archive_command may contain a secret.
 std::vector<checks::WalKeeping> archiving_of(ServerParameters server) {
   const std::set<std::string> placeholders{"",          "(disabled)",    ":",    "true",
                                            "/bin/true", "/usr/bin/true", "cd .", "exit 0"};
@@ -134,14 +135,14 @@ std::vector<checks::WalKeeping> archiving_of(ServerParameters server) {
   return {{.archives = is_on && has_archiver, .streams = server.contains("wal_receiver")}};
 }
 
-// Parameters that PostgreSQL would refuse. The agent leaves them out or takes the nearest bound, so that the server
-// starts. `server` may know further names.
+// Parameters that PostgreSQL would reject. The agent omits them or uses the nearest valid value, so that the server
+// starts. `server` may know additional parameter names.
 HostTroubles ignored_parameters(const model::Settings& settings, const ServerParameters& server) {
   HostTroubles ignored;
   for (const auto& [name, value] : settings.postgresql.parameters) {
     const auto refused = model::why_refused(name, value);
     if (refused && !(refused->is_unknown && server.contains(boost::to_lower_copy(name))))
-      add_trouble(ignored, fmt::format("does not use {} as configured: it {}", name, refused->wrong));
+      add_trouble(ignored, fmt::format("does not use {} as configured: the setting {}", name, refused->wrong));
   }
   const std::string conf = system::read_file(settings.postgresql.configuration_file(), 1 << 20).value_or("");
   for (const auto& [name, value, reason] : model::derived_parameters_in(conf)) {
@@ -154,7 +155,8 @@ HostTroubles ignored_parameters(const model::Settings& settings, const ServerPar
 std::vector<HbaLine> configured_hba(const model::Settings& settings) {
   const auto& lines = settings.postgresql.pg_hba.empty() && settings.bootstrap ? settings.bootstrap->pg_hba
                                                                                : settings.postgresql.pg_hba;
-  if (lines.empty()) return failed_measurement<HbaLine>("has no pg_hba in its settings, and no server to ask");
+  if (lines.empty())
+    return failed_measurement<HbaLine>("has no pg_hba in its configuration, and no running server to query");
   std::vector<HbaLine> rules;
   for (const model::HbaRule& rule : model::parse_hba(lines)) {
     if (!rule.mistake.empty()) continue;
@@ -169,7 +171,7 @@ std::vector<HbaLine> configured_hba(const model::Settings& settings) {
   return rules;
 }
 
-// Other options than clientcert may hold a secret.
+// Options other than clientcert may contain a secret.
 constexpr const char* kHbaRules =
     "SELECT line_number, type, concat_ws('/', address, netmask), auth_method, substring(options::text FROM "
     "'clientcert=') "
@@ -187,7 +189,7 @@ void examine_server(const model::Settings& settings, Measurements& measured) {
   const auto rules = postgres::run_statement(conninfo, kHbaRules, std::nullopt);
   const auto parameters = rules ? postgres::run_statement(conninfo, kExaminedParameters, std::nullopt) : rules;
   if (!parameters) {
-    const std::string why = "cannot ask its PostgreSQL: " + parameters.error().what;
+    const std::string why = "cannot query its PostgreSQL server: " + parameters.error().what;
     measured.hba = failed_measurement<HbaLine>(why);
     measured.backup = failed_measurement<checks::WalKeeping>(why);
     return;
@@ -213,7 +215,8 @@ bool is_ending_of_ours(std::string_view ending) {
          std::ranges::any_of(kBeforeNumber, [&](const char* one) { return ending.starts_with(one); });
 }
 
-// They lie beside the data directory, pg_wal and each tablespace; or inside those two, where there was no room beside.
+// Leftovers are next to the data directory, pg_wal and each tablespace, or inside the last two if they could not be put
+// next to them.
 std::set<fs::path> find_leftovers(const fs::path& data) {
   std::set<fs::path> found;
   const auto look_in = [&](const fs::path& directory, const std::string& prefix) {
@@ -244,7 +247,7 @@ checks::Leftover measure_leftover(const fs::path& path, std::chrono::steady_cloc
   return {.path = path, .bytes = bytes, .is_partial = failed || entry != end};
 }
 
-// What restores, upgrades and copies have left beside a member's data.
+// What restores, upgrades and base backups have left next to a member's data.
 std::vector<checks::Leftover> leftovers_beside(const std::string& data_directory) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(2);
   std::vector<checks::Leftover> all;
@@ -263,8 +266,8 @@ Measurements examine_host(const model::Settings& settings, const model::Cluster&
   add_obstacle(start, missing_disk(settings.postgresql.data_dir));
   add_obstacle(start, host::data_directory_is_unusable(settings.postgresql.data_dir));
   if (rest::is_unguarded(settings.restapi))
-    add_trouble(api, fmt::format("lets whoever reaches port {}{} change the cluster{}", settings.restapi.listen.port,
-                                 settings.restapi.insecure ? "" : " from a member's host",
+    add_trouble(api, fmt::format("lets anyone who can reach port {}{} change the cluster{}",
+                                 settings.restapi.listen.port, settings.restapi.insecure ? "" : " from a member's host",
                                  settings.restapi.login_optional ? ", while matriarch.api_login_optional is on" : ""));
   add_trouble(watchdog, watchdog_is_unusable(settings.watchdog), "has no watchdog: ");
   return {.start = start,
@@ -284,22 +287,22 @@ Measurements examine_host(const model::Settings& settings, const model::Cluster&
 boost::json::object examine_running_node(const model::Settings& settings, const settings::LocalSource& source,
                                          const model::Cluster& cluster, const checks::StoreMembers& store_members) {
   Measurements measured = examine_host(settings, cluster, store_members);
-  // The complaint may quote a line with a password.
+  // The error is not shown, because it may quote a line with a password.
   if (!Configuration::read(source, settings::Purpose::kNode))
     add_obstacle(*measured.start,
-                 "its file has a mistake, which this names: matriarch --validate-config " + source.path);
+                 "its configuration file has an error. To see it, run: matriarch --validate-config " + source.path);
   if (!settings.unit.empty()) {
     const auto why = host::why_not_started_at_boot(settings.unit);
     if (why)
-      add_trouble(*measured.start, *why, "would not come back from a reboot: ");
+      add_trouble(*measured.start, *why, "would not start after a reboot: ");
     else
       measured.start->emplace_back().error = why.error();
   }
   if (const auto file = host::start_file_that_starts(settings.postgresql.data_dir))
-    add_trouble(*measured.start,
-                "could come back from a reboot as a second primary, started by Debian's postgresql.service: write "
-                "manual into " +
-                    *file);
+    add_trouble(
+        *measured.start,
+        "could be started as a second primary by Debian's postgresql.service after a reboot: write \"manual\" into " +
+            *file);
   examine_server(settings, measured);
   return model::encode(measured);
 }

@@ -1,5 +1,5 @@
-// Takes the measurements of checks/measurements.hpp. Both functions block for some seconds, and on a disk that hangs
-// for ever.
+// Takes the measurements of checks/measurements.hpp. Both functions block for some seconds, and forever if a disk
+// hangs.
 #pragma once
 
 #include <boost/json.hpp>
@@ -13,7 +13,7 @@ namespace matriarch::node {
 boost::json::object examine_running_node(const model::Settings& settings, const settings::LocalSource& source,
                                          const model::Cluster& cluster, const checks::StoreMembers& store_members);
 
-// Goes by the file where there is no server to ask.
+// Uses the configuration file, since there is no server to query.
 boost::json::object examine_before_start(const std::string& file, const model::Cluster& cluster);
 
 }  // namespace matriarch::node

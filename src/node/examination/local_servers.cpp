@@ -29,7 +29,7 @@ constexpr std::chrono::seconds kPatience{30};
 constexpr std::size_t kLongestPidFile = 4096;
 constexpr const char* kUser = "postgres";
 
-// pg_hba's "peer" asks the kernel who connects, which says the effective user.
+// Switches the effective user, which is what the kernel reports to pg_hba's "peer" method.
 class InTheNameOfPostgres {
  public:
   InTheNameOfPostgres() {
@@ -64,9 +64,9 @@ model::Result<postgres::Conninfo> socket_of(const std::string& data_dir) {
   const auto file = content ? postgres::parse_postmaster_file(*content) : std::nullopt;
   if (!file || file->port == 0)
     return std::unexpected(
-        fmt::format("no server runs on {}: start it, so that it can be asked for its settings", data_dir));
+        fmt::format("no server is running in {}: start it, so that its settings can be read", data_dir));
   if (file->socket_directory.empty())
-    return std::unexpected(fmt::format("the server on {} has no Unix socket (unix_socket_directories)", data_dir));
+    return std::unexpected(fmt::format("the server in {} has no Unix socket (unix_socket_directories)", data_dir));
   postgres::set_libpq_variables_aside();
   return postgres::Conninfo{{"host", file->socket_directory},
                             {"port", std::to_string(file->port)},
@@ -92,9 +92,9 @@ model::Result<json::object> slots_of(const postgres::Conninfo& conninfo) {
   return slots;
 }
 
-// What the files say, whatever this connection's role and database override. pg_settings also hides the settings of
-// extensions that are not loaded. Files may write a name in any case (initdb: "datestyle"); it is given as the server
-// spells it.
+// The values in the files, regardless of what this connection's role and database override. Besides, pg_settings hides
+// the settings of extensions that are not loaded. Files may write a name in any case (initdb: "datestyle"); it is
+// returned as the server spells it.
 model::Result<std::map<std::string, std::string>> file_settings(const postgres::Conninfo& conninfo) {
   const auto rows = postgres::run_statement(
       conninfo,
@@ -123,7 +123,7 @@ model::Result<node_files::FormerServer> with_databases(postgres::Conninfo connin
                                 "SELECT oid::regclass FROM pg_catalog.pg_class WHERE relpersistence = 'u' AND relkind "
                                 "IN ('r', 'S') AND pg_catalog.pg_relation_size(oid) > 0",
                                 std::nullopt);
-    if (!tables) server.unlogged.push_back(fmt::format("{}: not known ({})", name, tables.error().what));
+    if (!tables) server.unlogged.push_back(fmt::format("{}: unknown ({})", name, tables.error().what));
     if (!tables) continue;
     for (const auto& table : tables->rows)
       server.unlogged.push_back(fmt::format("{}: {}", name, table[0].value_or("")));
@@ -139,7 +139,7 @@ model::Result<node_files::FormerServer> describe(const std::string& data_dir) {
   const auto conninfo = socket_of(data_dir);
   if (!conninfo) return std::unexpected(conninfo.error());
   postgres::Conninfo plain = *conninfo;
-  plain.erase("options");  // they would hide settings that are asked for
+  plain.erase("options");  // the options would hide settings that we want to read
   auto server = ask_server(std::move(plain), postgres::AccessFiles::kAnywhere);
   if (!server) return std::unexpected(server.error());
   auto settings = file_settings(*conninfo);
@@ -180,7 +180,7 @@ model::Result<void> make_users(const std::string& data_dir, const model::Postgre
   const InTheNameOfPostgres postgres;
   const auto conninfo = socket_of(data_dir);
   if (!conninfo) return std::unexpected(conninfo.error());
-  const auto made = wait<Outcome>(make_all(*conninfo, agents), postgres::failure("no answer"));
+  const auto made = wait<Outcome>(make_all(*conninfo, agents), postgres::failure("no response"));
   if (!made) return std::unexpected(made.error().what);
   return {};
 }
@@ -189,7 +189,7 @@ class LibpqSession final : public client::SqlSession {
  public:
   explicit LibpqSession(postgres::Conninfo conninfo) : conninfo_(std::move(conninfo)) {}
 
-  // A connection that has ended while it was idle is no failure: all that is asked here may be repeated.
+  // A connection that was closed while idle is not a failure: every statement sent here may be repeated.
   boost::asio::awaitable<Answer> ask(std::string sql, std::chrono::milliseconds limit) override {
     const postgres::Deadline deadline = postgres::deadline_in(limit);
     for (;;) {
@@ -221,7 +221,7 @@ model::Result<postgres::ServerDescription> ask_server(postgres::Conninfo conninf
   const auto deadline = std::chrono::steady_clock::now() + kPatience;
   return wait<model::Result<postgres::ServerDescription>>(
       postgres::describe_server(std::move(conninfo), settings::is_controlled, files, deadline),
-      std::unexpected(std::string("no answer")));
+      std::unexpected(std::string("no response")));
 }
 
 setup::LocalServers local_servers() {

@@ -1,5 +1,5 @@
-// What client/ and setup/ need of libpq, which they do not include: a lasting connection, and the servers of this host
-// that nobody manages yet, which `--generate-config` asks and `create --from` prepares.
+// What client/ and setup/ need from libpq, which they do not include: a persistent connection, and access to the
+// unmanaged servers of this host, which `--generate-config` queries and `create --from` prepares.
 #pragma once
 
 #include "client/statements.hpp"

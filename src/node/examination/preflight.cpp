@@ -104,7 +104,7 @@ std::optional<std::string> missing_programs(const model::Settings& settings) {
   for (const char* name : {"postgres", "initdb", "pg_controldata", "pg_basebackup"}) {
     const auto renamed = settings.postgresql.bin_name.find(name);
     const auto path = std::filesystem::path(settings.postgresql.bin_dir) / (renamed == settings.postgresql.bin_name.end() ? std::string(name) : renamed->second);
-    if (::access(path.c_str(), X_OK) != 0) return fmt::format("postgresql.bin_dir: {} is not there or cannot be executed", path.string());
+    if (::access(path.c_str(), X_OK) != 0) return fmt::format("postgresql.bin_dir: {} does not exist or is not executable", path.string());
   }
   return std::nullopt;
 }
@@ -113,7 +113,7 @@ std::optional<std::string> missing_programs(const model::Settings& settings) {
 std::optional<std::string> missing_disk(const std::string& data_dir) {
   const auto disk = host::missing_data_disk(data_dir);
   if (!disk) return std::nullopt;
-  return fmt::format("postgresql.data_dir: {} is not mounted, so the data would land on another disk: mount it, or take it out of /etc/fstab", *disk);
+  return fmt::format("postgresql.data_dir: {} is not mounted, so the data would be written to another disk: mount it, or remove it from /etc/fstab", *disk);
 }
 
 std::optional<std::string> server_runs_elsewhere(const model::Settings& settings, const std::string& run_directory) {
@@ -122,20 +122,20 @@ std::optional<std::string> server_runs_elsewhere(const model::Settings& settings
   const guardian::ProcessRef postmaster = page->acknowledgement().read().value.postmaster;
   const auto pid = static_cast<pid_t>(postmaster.pid);
   if (!postmaster || guardian::identify(pid) != postmaster || works_in(pid, settings.postgresql.data_dir)) return std::nullopt;
-  return fmt::format("the directory of the running PostgreSQL is not postgresql.data_dir ({}): undo that change, or restart the service",
+  return fmt::format("the running PostgreSQL server's data directory is not postgresql.data_dir ({}): undo the change of that setting, or restart the service",
                      settings.postgresql.data_dir);
 }
 
 std::optional<std::string> already_running(const model::Settings& settings, const std::string& run_directory) {
   if (!system::connect_seqpacket(guardian::control_path(run_directory))) return std::nullopt;
-  return fmt::format("{} runs already (its guardian lives in {}); a second one would only disturb it", settings.name, run_directory);
+  return fmt::format("{} is already running (its guardian uses the run directory {}); not starting a second instance", settings.name, run_directory);
 }
 
 std::optional<std::string> ports_in_use(const model::Settings& settings, const std::string& run_directory) {
   for (const Port& port : ports_of(settings)) {
     if (!is_taken(port) || lives_on(port.holder, settings, run_directory)) continue;
     if (comes_free(port)) continue;
-    return fmt::format("{}: port {} on {} is in use by another program: stop that one (ss -ltnp 'sport = :{}' names it) or choose another port",
+    return fmt::format("{}: port {} on {} is in use by another program: stop that program (ss -ltnp 'sport = :{}' shows it) or choose another port",
                        port.key, port.number, port.host.empty() ? "*" : port.host, port.number);
   }
   return std::nullopt;
@@ -147,12 +147,12 @@ std::optional<std::string> vip_is_unusable(const model::VipSettings& vip) {
   if (vip.address.empty()) return std::nullopt;
   if (::if_nametoindex(vip.interface.c_str()) == 0) return fmt::format("matriarch.vip.interface: this host has no interface {}; `ip link` lists them", vip.interface);
   if (!system::has_ambient_network_rights()) {
-    return "matriarch.vip needs two capabilities: run `systemctl edit` for this service, and add AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW below [Service]";
+    return "matriarch.vip needs two capabilities: run `systemctl edit` for this service, and add AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW under [Service]";
   }
   const auto is_taken = system::InterfaceAddress::parse(vip.address, vip.interface).and_then([](const auto& address) { return address.outlives(guardian::VirtualIp::kLife); });
   if (!is_taken) return "matriarch.vip: " + is_taken.error().message();
   if (!*is_taken) return std::nullopt;
-  return fmt::format("matriarch.vip.address: this host has {} already. Take a free address; or, if another program moved it so far, stop that and remove it with `ip address del`", vip.address);
+  return fmt::format("matriarch.vip.address: this host already has the address {}. Choose an unused address; or, if another program has been managing it, stop that program and remove the address with `ip address del`", vip.address);
 }
 
 }  // namespace matriarch::node

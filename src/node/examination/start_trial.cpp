@@ -23,7 +23,7 @@ namespace {
 
 using Weight = setup::Remark::Weight;
 
-// The site's programs that a node would run, by the setting that names each.
+// The user's programs that a node would run, keyed by the setting that names each.
 std::map<std::string, std::string> commands_of(const model::Settings& settings) {
   const model::PostgresSettings& postgresql = settings.postgresql;
   std::map<std::string, std::string> commands = postgresql.callbacks;
@@ -35,7 +35,7 @@ std::map<std::string, std::string> commands_of(const model::Settings& settings) 
   if (settings.bootstrap)
     commands.insert(
         {{"bootstrap method", settings.bootstrap->command}, {"post_bootstrap", settings.bootstrap->post_bootstrap}});
-  // These go through a shell: only a path tells a program from one of the shell's own words.
+  // These run through a shell, so only an absolute path distinguishes a program from a shell builtin.
   for (const auto* values : {&postgresql.parameters, &postgresql.recovery_conf}) {
     for (const auto& [name, value] : *values) {
       if (name.ends_with("_command") && value.starts_with('/')) commands[name] = value.substr(0, value.find(';'));
@@ -50,7 +50,8 @@ void try_programs(const model::Settings& settings, setup::Remarks& remarks) {
   if (const auto missing = missing_disk(settings.postgresql.data_dir))
     remarks.push_back({"file", Weight::kObstacle, *missing});
   const std::string& bin_dir = settings.postgresql.bin_dir;
-  remarks.push_back({"programs", Weight::kFact, "PostgreSQL's: " + (bin_dir.empty() ? "by the unit's PATH" : bin_dir)});
+  remarks.push_back({"programs", Weight::kFact,
+                     "PostgreSQL binaries: " + (bin_dir.empty() ? "found through the unit's PATH" : bin_dir)});
   for (const auto& [key, command] : commands_of(settings)) {
     const auto words = postgres::split_shell_words(command);
     const std::string name = words && !words->empty() ? words->front() : "its program";  // the rest may be secret
@@ -59,7 +60,7 @@ void try_programs(const model::Settings& settings, setup::Remarks& remarks) {
       remarks.push_back({"programs", Weight::kNote, fmt::format("{}: {} is missing or not executable", key, name)});
     else if (program->starts_with("/usr/share/patroni/") || program->contains("/patroni_"))
       remarks.push_back(
-          {"programs", Weight::kNote, fmt::format("{}: {} comes with Patroni: keep that installed", key, *program)});
+          {"programs", Weight::kNote, fmt::format("{}: {} is part of Patroni: keep Patroni installed", key, *program)});
     else
       remarks.push_back({"programs", Weight::kFact, fmt::format("{}: {}", key, *program)});
   }
@@ -73,10 +74,11 @@ setup::Remark try_login(postgres::Conninfo conninfo, const std::string& where, c
   const std::string cause = postgres::causes_in(result.error().what);
   const bool lacks_password = cause.contains("no password supplied");
   return {"logins", if_refused,
-          fmt::format("{}: {}{}", login, cause, lacks_password ? "; it needs one in postgresql.authentication" : "")};
+          fmt::format("{}: {}{}", login, cause, lacks_password ? "; set a password in postgresql.authentication" : "")};
 }
 
-// Those of the configuration's `slots` have a copy on the standbys, and so have PostgreSQL's own with `failover`.
+// Slots listed in the configuration's `slots` have a copy on the standbys, and so do slots with PostgreSQL's `failover`
+// flag.
 void look_for_unkept_slots(const model::Settings& settings, const postgres::Conninfo& conninfo,
                            setup::Remarks& remarks) {
   const auto slots =
@@ -86,15 +88,16 @@ void look_for_unkept_slots(const model::Settings& settings, const postgres::Conn
                               std::nullopt);
   if (!slots) {
     remarks.push_back({"slots", Weight::kObstacle,
-                       "the primary's logical slots cannot be read: " + postgres::causes_in(slots.error().what)});
+                       "could not read the primary's logical slots: " + postgres::causes_in(slots.error().what)});
     return;
   }
   for (const auto& row : slots->rows) {
     const std::string name = row.at(0).value_or("");
     if (settings.dynamic.slots.contains(name)) continue;
-    remarks.push_back(
-        {"slots", Weight::kObstacle,
-         fmt::format("the switchover would lose the logical slot {}: move in a pause, or switch over yourself", name)});
+    remarks.push_back({"slots", Weight::kObstacle,
+                       fmt::format("the switchover would lose the logical slot {}: migrate while the cluster is "
+                                   "paused, or run the switchover yourself",
+                                   name)});
   }
 }
 
@@ -113,7 +116,8 @@ void try_logins(const model::Settings& settings, const model::Cluster& cluster, 
       (*conninfo)["replication"] = "1";
       (*conninfo)["dbname"] = "replication";
       const bool is_needed_now = cluster.is_led_by(target.source.name) && !settings.tags.nostream();
-      remarks.push_back(try_login(*conninfo, where, "to stream", is_needed_now ? Weight::kObstacle : Weight::kNote));
+      remarks.push_back(
+          try_login(*conninfo, where, "for replication", is_needed_now ? Weight::kObstacle : Weight::kNote));
     }
     const auto as_rewind =
         postgres::source_conninfo(settings, target.source, postgresql.rewind.value_or(postgresql.superuser));
@@ -127,7 +131,7 @@ void try_logins(const model::Settings& settings, const model::Cluster& cluster, 
 setup::Remarks try_start(const model::Settings& settings, const model::Cluster& cluster, const std::string& user,
                          const settings::Environment& environment) {
   const auto told = system::as_user(user, std::chrono::minutes(5), [&] {
-    // libpq looks there for its files, and programs are looked for in its PATH.
+    // libpq finds its files through the environment, and programs are searched for in its PATH.
     ::clearenv();
     for (const auto& [name, value] : environment) ::setenv(name.c_str(), value.c_str(), 1);
     setup::Remarks remarks;

@@ -42,25 +42,25 @@ namespace {
 
 constexpr std::chrono::hours kInvitationLife{1};
 constexpr std::chrono::milliseconds kPatienceWithStore{5'000}, kPatienceWithRemoval{30'000};
-constexpr int kAttempts = 5;  // while others change the same key
+constexpr int kAttempts = 5;  // while other members change the same key
 
-// Whoever comes in gets all secrets, so nobody may while the former ones still let him ask.
+// A joining node gets all secrets, so no node may join while the old secrets are still accepted for the request.
 model::Result<node_files::Authority> authority_for_guests(const ports::Snapshot& snapshot) {
   const model::Settings& settings = *snapshot.seen.settings;
   if (settings.authority_keyfile.empty() || settings.restapi.tls.cafile.empty())
-    return std::unexpected(std::string(
-        "this node cannot let others in: it has no authority for certificates (matriarch.authority_keyfile, "
-        "restapi.cafile), as clusters made by `matriarch create` have"));
+    return std::unexpected(
+        std::string("this node cannot admit new members, because it has no CA (matriarch.authority_keyfile, "
+                    "restapi.cafile). Clusters made by `matriarch create` have one"));
   if (const auto& cluster = snapshot.seen.store.cluster) {
     const json::object& record = cluster->operation.document;
     if (model::text_at(record, "kind") == operations::kRenewal && checks::read_operation(record).is_under_way())
       return std::unexpected(
-          fmt::format("nobody is let in while {} runs: ask for a new token afterwards", operations::kRenewal));
+          fmt::format("no member can join while {} is running: request a new token afterwards", operations::kRenewal));
   }
   return node_files::read_authority(settings);
 }
 
-// Where the new node finds the store; it joins by any of them.
+// The addresses at which the new node finds the store. It can join through any of them.
 json::array store_members(const model::Settings& settings, const model::Cluster* cluster) {
   const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store);
   json::array members;
@@ -79,23 +79,26 @@ json::array store_members(const model::Settings& settings, const model::Cluster*
 
 std::optional<Answer> refuse_name(const std::string& name, const model::Cluster* cluster) {
   if (!host::is_plain_name(name))
-    return rest::text(
-        400, "the name of a member is made of letters, digits, '.', '-' and '_', at most 63: choose one with --name");
+    return rest::text(400,
+                      "a member name consists of at most 63 letters, digits, '.', '-' and '_': choose one with --name");
   if (cluster != nullptr && cluster->find(model::MemberName(name)) != nullptr)
-    return rest::text(409, fmt::format("this cluster has a member {} already: choose another name with --name", name));
+    return rest::text(409,
+                      fmt::format("this cluster already has a member named {}: choose another name with --name", name));
   if (cluster != nullptr && model::other_site_in(cluster->configuration()).find(name) != nullptr)
-    return rest::text(409, fmt::format("the other site has a member {}: choose another name with --name", name));
+    return rest::text(409, fmt::format("the other site has a member named {}: choose another name with --name", name));
   return std::nullopt;
 }
 
 std::optional<Answer> refuse_second_site(const model::Settings& settings, const model::Cluster* cluster) {
   if (cluster != nullptr && model::other_site_in(cluster->configuration()).exists())
-    return rest::text(409, "this cluster has another site already. If that is gone for good: matriarch site forget");
+    return rest::text(409,
+                      "this cluster is already paired with another site. If that site is permanently gone, run: "
+                      "matriarch site forget");
   if (cluster == nullptr || operations::serving_primary(*cluster) == nullptr)
-    return rest::text(409, "a second site needs a running primary here");
+    return rest::text(409, "a DR site can only be added while this cluster has a running primary");
   if (!settings.uses_embedded_store())
-    return rest::text(409, "a second site is made from a cluster on the embedded store: see `store move`");
-  if (!settings.dynamic.use_slots) return rest::text(409, "a second site needs postgresql.use_slots");
+    return rest::text(409, "a DR site can only be added to a cluster that uses the embedded store: see `store move`");
+  if (!settings.dynamic.use_slots) return rest::text(409, "a DR site requires postgresql.use_slots");
   return std::nullopt;
 }
 
@@ -110,14 +113,15 @@ std::optional<Answer> refuse_address(const std::string& address, const model::Cl
       cluster != nullptr ? model::other_site_in(cluster->configuration()) : model::OtherSite();
   if (std::ranges::count(other.members, address, &model::ListedMember::host) > 0)
     return rest::text(
-        409, fmt::format(
-                 "{} is a member of the other site. Remove it there, or, if that site is gone: matriarch site forget",
-                 address));
+        409,
+        fmt::format(
+            "{} is a member of the other site. Remove it there or, if that site is gone, run: matriarch site forget",
+            address));
   if (host::is_host(address)) return std::nullopt;
-  return rest::text(400, "this is no address or name of a host: choose one with --address");
+  return rest::text(400, "the address is not a valid IP address or host name: choose one with --address");
 }
 
-// A copy needs the same major version.
+// A base backup needs the same major version.
 std::optional<Answer> refuse_postgresql(const json::object& guest, const ports::Snapshot& snapshot) {
   const int major = snapshot.seen.postgres.server_version / 10000;
   const auto* installed = guest.if_contains("postgresql");
@@ -128,7 +132,7 @@ std::optional<Answer> refuse_postgresql(const json::object& guest, const ports::
   return rest::text(409, fmt::format("this cluster runs PostgreSQL {}: {}", major, host::how_to_install(major)));
 }
 
-// No client is led to a witness.
+// Clients are never directed to a witness, so its certificate does not get the shared names.
 model::Result<node_files::Subject> subject_for(const json::object& guest, const model::Settings& settings,
                                                const node_files::TlsNames& shared) {
   const auto asked = node_files::parse_tls_names({model::text_at(guest, "tls_names")});
@@ -139,14 +143,14 @@ model::Result<node_files::Subject> subject_for(const json::object& guest, const 
   return node_files::subject_of(name, {own, *asked, shared, node_files::ways_to_primary(settings)});
 }
 
-// Of a member that was lost, or has left.
+// The address of a member that was lost or has left.
 std::string former_address(const model::Cluster* cluster, const std::string& member) {
   const model::MemberName name(member);
   if (cluster == nullptr || !cluster->roster.entries.contains(name)) return {};
   return model::address_of_conn_url(cluster->roster.entries.at(name).conn_url).value_or(model::HostPort()).host;
 }
 
-// Nothing while this node has not looked into its server.
+// Returns nothing until this node has inspected its server.
 std::optional<model::HostNeeds> needs_of_copy(const json::object& rehearsal, const model::Settings& settings,
                                               bool is_second_site) {
   const auto inventory = model::decode<model::Inventory>(model::object_at(rehearsal, "inventory"));
@@ -163,7 +167,8 @@ std::optional<model::HostNeeds> needs_of_copy(const json::object& rehearsal, con
   return needs;
 }
 
-// The longest report of a guest that is to be read-only. It has the role of the member that it replaces.
+// The longest_report of a joining node that is to be read-only. A replacement inherits the role of the member that it
+// replaces.
 std::optional<model::Milliseconds> longest_report_for(const json::object& guest, const std::string& replaced,
                                                       const model::DynamicSettings& dynamic) {
   if (model::flag_at(guest, "witness")) return std::nullopt;
@@ -200,7 +205,7 @@ asio::awaitable<std::optional<Answer>> Admission::change_invitations(const model
     store::etcd::Request read{
         .path = "/kv/range", .body = model::write_json(store::etcd::range(key)), .repeatable = true};
     const auto found = co_await (*store)->call(std::move(read), deadline);
-    if (!found) co_return rest::text(503, "the store cannot be read: " + found.error().what);
+    if (!found) co_return rest::text(503, "could not read from the store: " + found.error().what);
     const auto records = store::etcd::key_values_of(*found);
     auto changed = change(records.empty() ? json::object() : model::read_json_object(records.front().value));
     if (!changed) co_return rest::text(403, changed.error());
@@ -209,17 +214,18 @@ asio::awaitable<std::optional<Answer>> Admission::change_invitations(const model
         .compare = {store::etcd::has_mod_revision(key, revision)},
         .success = {store::etcd::op_put(store::etcd::put(key, model::write_json(*changed)))}};
     const auto written = co_await store::etcd::commit(*store, std::move(transaction), deadline);
-    if (!written) co_return rest::text(503, "the store cannot be written: " + written.error().what);
+    if (!written) co_return rest::text(503, "could not write to the store: " + written.error().what);
     if (written->succeeded()) co_return std::nullopt;
-    // Whoever repeats a write whose answer was lost may meet his own, and must not take a token twice for used.
-    if (written->was_repeated) co_return rest::text(503, "the store's answer was lost: ask for a new token");
+    // A write that is repeated after a lost response may conflict with its own first attempt. The token must not be
+    // reported as already used in that case.
+    if (written->was_repeated) co_return rest::text(503, "the store's response was lost: request a new token");
   }
-  co_return rest::text(503, "others change the invitations all the time: try again");
+  co_return rest::text(503, "the join tokens are being changed concurrently: try again");
 }
 
 asio::awaitable<Answer> Admission::invite() {
   const auto snapshot = services_.board.latest();
-  if (!snapshot || !snapshot->seen.settings) co_return rest::text(503, "this node has just been started");
+  if (!snapshot || !snapshot->seen.settings) co_return rest::text(503, "this node is still starting");
   const auto settings = snapshot->seen.settings;
   const auto authority = authority_for_guests(*snapshot);
   if (!authority) co_return rest::text(503, authority.error());
@@ -251,7 +257,7 @@ asio::awaitable<model::Result<std::string>> Admission::find_replaced(const json:
   co_return checks::member_to_replace(*cluster, checks::read_store_status(status), model::text_at(guest, "name"));
 }
 
-// Runs `member remove`, so that all of its refusals hold here too.
+// Runs `member remove`, so that all of its safety checks apply here too.
 asio::awaitable<model::Result<std::string>> Admission::remove_member(std::string name, bool is_dry_run) {
   if (!host::is_plain_name(name) || name.starts_with('-'))
     co_return std::unexpected(std::string("--replace needs the name of a member"));
@@ -267,7 +273,7 @@ asio::awaitable<model::Result<std::string>> Admission::note_read_only(
   co_return co_await run_command_(std::move(words), kPatienceWithRemoval);
 }
 
-// Returns the configuration that the second site begins with.
+// Returns the initial configuration of the DR site.
 asio::awaitable<model::Result<json::object>> Admission::note_second_site(
     model::Cluster cluster, node_files::Place place, std::shared_ptr<const model::Settings> settings, bool is_dry_run) {
   const auto id = node_files::make_password();
@@ -287,16 +293,16 @@ asio::awaitable<model::Result<json::object>> Admission::note_second_site(
 
 asio::awaitable<Answer> Admission::admit(json::object guest) {
   const auto snapshot = services_.board.latest();
-  if (!snapshot || !snapshot->seen.settings) co_return rest::text(503, "this node has just been started: try again");
+  if (!snapshot || !snapshot->seen.settings) co_return rest::text(503, "this node is still starting: try again");
   const auto settings = snapshot->seen.settings;
   const auto* cluster = snapshot->seen.store.cluster.get();
   const auto authority = authority_for_guests(*snapshot);
   if (!authority) co_return rest::text(503, authority.error());
   const auto invitation = node_files::parse_token(model::text_at(guest, "token"));
   const auto ours = node_files::fingerprint(authority->certificate);
-  if (!invitation || !ours) co_return rest::text(400, "this is no token of `matriarch invite`");
+  if (!invitation || !ours) co_return rest::text(400, "this is not a token from `matriarch invite`");
   if (invitation->fingerprint != *ours)
-    co_return rest::text(403, "this token is of another cluster, or from before `rotate-secrets`");
+    co_return rest::text(403, "this token belongs to another cluster, or was issued before `rotate-secrets`");
   const node_files::Place place{.name = model::text_at(guest, "name"),
                                 .address = model::text_at(guest, "address"),
                                 .data_dir = model::text_at(guest, "data_dir"),
@@ -314,13 +320,13 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   if (!certificate) co_return rest::text(400, certificate.error());
 
   const auto own = settings::load(services_.source);
-  if (!own.usable()) co_return rest::text(503, "the configuration file of this node cannot be read: see its log");
+  if (!own.usable()) co_return rest::text(503, "could not read this node's configuration file: see its log");
   const auto replaced = co_await find_replaced(guest, cluster);
   if (!replaced) co_return rest::text(409, replaced.error());
   const auto members = co_await names_in_store(services_.run_directory);
   if (place.name != *replaced && std::find(members.begin(), members.end(), place.name) != members.end()) {
-    co_return rest::text(409, fmt::format("the store of this cluster has a member {0} already: choose another name "
-                                          "with --name, or, if it is lost, take its place with --replace",
+    co_return rest::text(409, fmt::format("this cluster's store already has a member named {0}: choose another name "
+                                          "with --name or, if that member is lost, replace it with --replace",
                                           place.name));
   }
 
@@ -336,22 +342,24 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
     const auto removed = co_await remove_member(*replaced, is_dry_run);
     if (!removed)
       co_return rest::text(
-          409, removed.error() + (is_dry_run ? "" : "; the token is used up: matriarch invite gives another"));
+          409, removed.error() + (is_dry_run ? "" : "; the token has been used: run `matriarch invite` for a new one"));
   }
   if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings->store);
       embedded != nullptr && !is_dry_run && !is_second_site) {
     const auto remembered =
         node_files::add_peer(embedded->peers_file, model::host_and_port({place.address, embedded->advertise.port}));
     if (!remembered)
-      co_return rest::text(503, remembered.error() + "; the token is used up: matriarch invite gives another");
+      co_return rest::text(503, remembered.error() + "; the token has been used: run `matriarch invite` for a new one");
   }
 
-  // Before its first start, so that it is never synchronous. A former member of its name may have left the role behind.
+  // This happens before the node's first start, so that it is never synchronous. A former member with the same name may
+  // have left the role behind.
   const auto longest_report = longest_report_for(guest, *replaced, settings->dynamic);
   const bool is_listed = replaced->empty() && settings->dynamic.read_only.contains(model::MemberName(place.name));
   if (!is_dry_run && !is_second_site && (longest_report || is_listed)) {
     const auto noted = co_await note_read_only(place.name, longest_report);
-    if (!noted) co_return rest::text(503, noted.error() + "; the token is used up: matriarch invite gives another");
+    if (!noted)
+      co_return rest::text(503, noted.error() + "; the token has been used: run `matriarch invite` for a new one");
   }
 
   const bool is_witness = model::flag_at(guest, "witness");
@@ -362,7 +370,7 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   if (is_second_site) {
     auto dynamic = co_await note_second_site(*cluster, place, settings, is_dry_run);
     if (!dynamic) co_return rest::text(503, dynamic.error());
-    // pg_hba may have passwords, and the token is not used up yet.
+    // pg_hba may contain passwords, and a dry run does not use up the token.
     node_files::begin_second_site(configuration, is_dry_run ? model::with_masks(*dynamic) : std::move(*dynamic));
     answer["second_site"] = true;
   }
@@ -381,12 +389,12 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   }
   answer["configuration"] = std::move(configuration);
   answer["certificate"] = *certificate;
-  // Nobody can change a witness's files later, so it gets no authority that is about to go.
+  // A witness's files cannot be changed later, so it does not get a CA certificate that is about to be retired.
   answer["authority"] =
       is_witness ? node_files::without_former_authority(authority->certificate) : authority->certificate;
   answer["authority_key"] = is_witness ? std::string() : authority->key;
   services_.journal.event("node_admitted", {{"name", place.name}, {"address", place.address}, {"witness", is_witness}});
-  services_.journal.log(ports::Level::kInfo, fmt::format("let a node in: {} at {}", place.name, place.address));
+  services_.journal.log(ports::Level::kInfo, fmt::format("admitted node {} at {}", place.name, place.address));
   co_return rest::document(200, answer);
 }
 

@@ -1,5 +1,5 @@
-// Lets new nodes into the cluster: gives tokens, takes them back, and hands out certificate and configuration. For the
-// API's thread.
+// Admits new nodes to the cluster: issues and redeems join tokens, and hands out certificate and configuration. Runs on
+// the API's thread.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -28,7 +28,7 @@ class Admission {
     const ports::Board& board;
     ports::Journal& journal;
     std::function<model::WallTime()> wall_now;
-    settings::LocalSource source;  // the configuration of this node, which that of another one is made of
+    settings::LocalSource source;  // this node's configuration, from which the new node's is derived
     std::string run_directory;
     std::function<boost::asio::awaitable<boost::json::object>()> rehearsed;  // a model::Rehearsal
   };
@@ -43,11 +43,11 @@ class Admission {
   boost::asio::awaitable<std::optional<rest::Answer>> change_invitations(const model::Settings& settings,
                                                                          Change change);
   model::Result<std::shared_ptr<store::etcd::Client>> client(const model::Settings& settings);
-  // Whom a guest replaces; empty: it does not ask for that.
+  // The member that the joining node replaces, or empty if it does not ask to replace one.
   boost::asio::awaitable<model::Result<std::string>> find_replaced(const boost::json::object& guest,
                                                                    const model::Cluster* cluster);
   boost::asio::awaitable<model::Result<std::string>> remove_member(std::string name, bool is_dry_run);
-  // Without `longest_report`: it takes the role from that name.
+  // Without `longest_report`, removes the read-only role from that member.
   boost::asio::awaitable<model::Result<std::string>> note_read_only(std::string name,
                                                                     std::optional<model::Milliseconds> longest_report);
   boost::asio::awaitable<model::Result<boost::json::object>> note_second_site(
@@ -58,7 +58,8 @@ class Admission {
   rest::RunCommand run_command_ = own_commands(services_.source);
   std::shared_ptr<store::etcd::Client> client_;
   decltype(model::Settings::store) client_made_for_;
-  boost::json::object own_invitations_;  // where the store does not keep them: only this agent takes its tokens
+  // Used if the store does not keep the invitations. Only this agent then accepts its tokens.
+  boost::json::object own_invitations_;
 };
 
 }  // namespace matriarch::node

@@ -1,4 +1,4 @@
-// The agent's ports, as a driver needs them.
+// The agent's ports, as the coordinator of an operation needs them.
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
@@ -25,7 +25,7 @@ class AgentServices final : public operations::ServicesWithStore {
 
   model::Result<ports::Store*> next_store() override {
     if (ports::Store* next = place_.next_store()) return next;
-    return std::unexpected(name() + " has not opened it");
+    return std::unexpected(name() + " has not opened the new store");
   }
 
   Answered call(std::string api_url, operations::Call call) override {

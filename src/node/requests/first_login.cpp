@@ -8,15 +8,19 @@
 namespace matriarch::node {
 namespace {
 
-// Whoever may ask for this can change the dynamic configuration, and so run commands here. It replaces no login.
+// Anyone who may request this can already change the dynamic configuration, and so run commands here. Existing
+// credentials are never replaced.
 std::string why_no_first_login(const model::Settings& settings, const model::Credentials& login) {
-  if (settings.lock_commands) return "matriarch.lock_commands keeps the API away from its files";
-  if (settings.restapi.insecure) return "its file asks for an open API, with matriarch.insecure_api";
-  if (!settings.restapi.username.empty()) return "it has another login already: run this command there";
-  if (!settings.ctl.username.empty()) return "it calls the others with the login of ctl.authentication";
+  if (settings.lock_commands) return "matriarch.lock_commands prevents the REST API from changing its files";
+  if (settings.restapi.insecure)
+    return "its configuration file sets matriarch.insecure_api, which keeps the REST API open";
+  if (!settings.restapi.username.empty()) return "it already has other credentials: run this command on that member";
+  if (!settings.ctl.username.empty())
+    return "it connects to the other members with the credentials in ctl.authentication";
   if (settings.restapi.users.contains(login.username) || login.username.contains(':') ||
       !node_files::is_fit_password(login.username) || !node_files::is_fit_password(login.password))
-    return "name and password are 1 to 99 printable ASCII characters, and the name has no colon";
+    return "the user name and password must be 1 to 99 printable ASCII characters, and the name must not contain a "
+           "colon";
   return {};
 }
 
@@ -38,7 +42,7 @@ model::Result<node_files::FileTexts> file_with_api_login(const settings::LocalSo
   if (!text) return std::unexpected(text.error());
   const boost::json::object section{{"username", login.username}, {"password", login.password}};
   const auto changed = node_files::with_section_beside(*text, beside, "authentication", section);
-  if (!changed) return std::unexpected("nothing can be added to the section restapi of " + path);
+  if (!changed) return std::unexpected("could not add to the restapi section of " + path);
   return node_files::FileTexts{{path, *changed}};
 }
 

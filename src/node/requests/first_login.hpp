@@ -1,4 +1,5 @@
-// A node's side of `migrate finish` when that gives the API a login (setup/migration/first_login.hpp).
+// A node's side of `migrate finish`, when that command sets up credentials for the API
+// (setup/migration/first_login.hpp).
 #pragma once
 
 #include "model/settings.hpp"
@@ -7,7 +8,8 @@
 
 namespace matriarch::node {
 
-// This node's file with `login` as its restapi.authentication. Writes nothing. The error says why it cannot have it.
+// This node's file with `login` as its restapi.authentication. Writes nothing. The error says why the credentials
+// cannot be added.
 model::Result<node_files::FileTexts> file_with_api_login(const settings::LocalSource& source,
                                                          const model::Settings& settings,
                                                          const model::Credentials& login);

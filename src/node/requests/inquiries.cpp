@@ -18,11 +18,12 @@ Inquiries::Inquiries(const boost::asio::any_io_executor& executor, const ports::
       examination_(executor, [this] { return examine(); }, std::chrono::seconds{1}) {}
 
 boost::asio::awaitable<rest::Answer> Inquiries::members() {
-  return members_.get(std::chrono::seconds{2}, "the store of this node does not answer");
+  return members_.get(std::chrono::seconds{2}, "this node's store does not respond");
 }
 
 boost::asio::awaitable<rest::Answer> Inquiries::doctor() {
-  return examination_.get(std::chrono::seconds{15}, "a disk, the name service or PostgreSQL hangs");
+  return examination_.get(std::chrono::seconds{15},
+                          "timed out: a disk, name resolution or PostgreSQL is not responding");
 }
 
 boost::asio::awaitable<rest::Answer> Inquiries::list_members() {
@@ -40,7 +41,7 @@ boost::asio::awaitable<rest::Answer> Inquiries::list_members() {
 
 boost::asio::awaitable<rest::Answer> Inquiries::examine() {
   const auto snapshot = board_.latest();
-  if (!snapshot) co_return rest::text(503, "this node has just been started, or waits for its store");
+  if (!snapshot) co_return rest::text(503, "this node is still starting, or is waiting for the store");
   const auto status = co_await ask_for_store_members(run_directory_);
   if (!thread_) thread_.emplace(1);
   auto work = [snapshot, source = source_, store_members = checks::read_store_status(status)] {

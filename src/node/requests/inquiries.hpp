@@ -1,4 +1,4 @@
-// What the command line asks of an agent since it cannot find it out itself. For the API's thread.
+// What the command line asks an agent because it cannot find it out itself. Runs on the API's thread.
 #pragma once
 
 #include <optional>
@@ -17,7 +17,7 @@ class Inquiries {
 
   // GET /matriarch/members: {"roster": ..., "standing": ..., "store": the embedded store's status}.
   boost::asio::awaitable<rest::Answer> members();
-  // POST /matriarch/doctor: node/examination/examination.hpp. The request chooses nothing of what is looked at.
+  // POST /matriarch/doctor: node/examination/examination.hpp. The request has no influence on what is examined.
   boost::asio::awaitable<rest::Answer> doctor();
 
  private:
@@ -28,7 +28,7 @@ class Inquiries {
   settings::LocalSource source_;
   std::string run_directory_;
   rest::SharedAnswer members_, examination_;
-  std::optional<postgres::FileThreads> thread_;  // from the first examination on
+  std::optional<postgres::FileThreads> thread_;  // created by the first examination
 };
 
 }  // namespace matriarch::node

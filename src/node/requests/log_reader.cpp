@@ -10,7 +10,7 @@
 namespace matriarch::node {
 namespace {
 
-constexpr int kMostLogQuestions = 4;  // those that hang in a disk must leave room for other requests
+constexpr int kMostLogQuestions = 4;  // requests that hang on a disk must not crowd out other requests
 
 }  // namespace
 
@@ -19,16 +19,18 @@ boost::asio::awaitable<rest::Answer> LogReader::answer(net::HttpRequest request)
   if (!body) co_return body.error();
   const auto question = model::decode<model::LogQuestion>(*body);
   if (!question.since.empty() && !model::parse_timestamp(question.since))
-    co_return rest::text(400, "`since` is no time with a zone");
+    co_return rest::text(400, "`since` is not a timestamp with a time zone");
   const auto snapshot = board_.latest();
   const auto settings = snapshot && snapshot->seen.settings ? snapshot->seen.settings : settings_;
   const auto tally = system::read_log_tally(kept_end_);
   if (!tally && settings->dynamic.server_log_size == 0)
-    co_return rest::text(
-        409, "it goes to the service's output: see journalctl or kubectl logs. For files: matriarch doctor");
-  // A thread that hangs in a disk would keep this agent from being replaced.
-  if (tally && tally->hangs()) co_return rest::text(503, "the disk of its log hangs");
-  if (waiting_ >= kMostLogQuestions) co_return rest::text(503, "others wait for the disk of its log");
+    co_return rest::text(409,
+                         "the PostgreSQL log goes to the service's output: use journalctl or kubectl logs. To log to "
+                         "files, see: matriarch doctor");
+  // A thread that hangs on a disk would keep this agent from being replaced.
+  if (tally && tally->hangs()) co_return rest::text(503, "the disk with the PostgreSQL log is not responding");
+  if (waiting_ >= kMostLogQuestions)
+    co_return rest::text(503, "too many requests are waiting for the disk with the PostgreSQL log");
 
   if (!thread_) thread_.emplace(1);
   auto read = [directory = tally ? std::string(tally->directory.data()) : model::server_log_directory(*settings),

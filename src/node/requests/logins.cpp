@@ -38,12 +38,12 @@ bool server_has_next(const postgres::StoredPasswords& stored, const std::string&
          node_files::verifies(stored.verifiers.at(name), name, user.next_password);
 }
 
-// Both edits are tried now, so that a rotation that begins can end.
+// Both edits are tried now, so that a rotation that starts can also finish.
 std::string obstacle_to_rotation(const settings::LocalSource& source, const model::Settings& settings,
                                  const std::string& name, const node_files::OwnUser& user) {
   const auto& replication = settings.postgresql.replication;
   if (name == replication.username && settings::variable(source.environment, "PGPASSWORD") == replication.password)
-    return "PostgreSQL would go on streaming with the PGPASSWORD of the service: restart it without";
+    return "PostgreSQL would keep streaming with the service's PGPASSWORD: restart the service without that variable";
   node_files::FileTexts files;
   auto tried = node_files::edit_password(source, user, node_files::PasswordEdit::kOffer, "a trial", files);
   if (tried) tried = node_files::edit_password(source, user, node_files::PasswordEdit::kAdopt, "a trial", files);
@@ -70,7 +70,7 @@ json::object describe_passwords(const settings::LocalSource& source, const model
   return users;
 }
 
-// The passwords that the step is about. No step drops the one that the server has.
+// The passwords that the step concerns. No step drops the password that the server currently has.
 model::Result<PasswordsByUser> judge_step(const std::string& step, const json::object& asked,
                                           const model::Settings& settings, const postgres::StoredPasswords& stored) {
   const auto users = node_files::own_users(settings.postgresql);
@@ -78,16 +78,16 @@ model::Result<PasswordsByUser> judge_step(const std::string& step, const json::o
   for (const auto& entry : asked) {
     const std::string name = entry.key();
     if (!users.contains(name) || !entry.value().is_object())
-      return std::unexpected(std::string("that is none of this node's users with a password"));
+      return std::unexpected(std::string("this node's configuration has no such user with a password"));
     const node_files::OwnUser& user = users.at(name);
     const bool is_stored = server_has_next(stored, name, user);
     if (model::text_at(entry.value().get_object(), "next") != node_files::mark_of(user.next_password) ||
         (step == "offer" && is_stored))
-      return std::unexpected("another rotation is under way for " + name);
+      return std::unexpected("another rotation is in progress for " + name);
     if (step == "adopt" && !is_stored) return std::unexpected("this server does not have the new password of " + name);
     passwords[name] = step == "offer" ? model::text_at(entry.value().get_object(), "password") : user.next_password;
     if (step != "adopt" && !node_files::is_fit_password(passwords[name]))
-      return std::unexpected(std::string("a password is 1 to 99 printable ASCII characters"));
+      return std::unexpected(std::string("a password must be 1 to 99 printable ASCII characters"));
   }
   return passwords;
 }
@@ -115,12 +115,12 @@ asio::awaitable<Answer> look_at_sessions(std::shared_ptr<const model::Settings> 
 
 }  // namespace
 
-// Who sets the superuser's password or pg_hba can run programs on this host.
+// Anyone who can set the superuser's password or pg_hba can run programs on this host.
 std::string why_files_are_closed(const model::Settings& settings) {
-  if (settings.lock_commands) return "matriarch.lock_commands keeps the API away from this node's files";
-  return rest::is_unguarded(settings.restapi)
-             ? "its API demands no login, and changes no files: set restapi.authentication"
-             : "";
+  if (settings.lock_commands) return "matriarch.lock_commands prevents the REST API from changing this node's files";
+  return rest::is_unguarded(settings.restapi) ? "its REST API requires no authentication, and therefore does not "
+                                                "change files: set restapi.authentication"
+                                              : "";
 }
 
 postgres::FileThreads& Logins::files() {
@@ -130,9 +130,9 @@ postgres::FileThreads& Logins::files() {
 asio::awaitable<Answer> Logins::answer(net::HttpRequest request) {
   const auto body = rest::required_object(request);
   if (!body) co_return body.error();
-  if (!board_.latest()) co_return rest::text(503, "this node has just been started");
+  if (!board_.latest()) co_return rest::text(503, "this node is still starting");
   const auto turn = co_await turn_.take(login_deadline());
-  if (!turn) co_return rest::text(503, "this node is busy with another change of its logins");
+  if (!turn) co_return rest::text(503, "this node is busy with another change to pg_hba or its credentials");
   const std::string path = rest::parse_target(request.target).path, about = model::text_at(*body, "about");
   if (path == "/matriarch/logins") {
     if (about == "hba") co_return co_await look_at_hba(*body);
@@ -149,7 +149,7 @@ asio::awaitable<Answer> Logins::answer(net::HttpRequest request) {
     return node_files::edit_hba(source, settings->postgresql, change);
   };
   std::string done =
-      body->contains("line") ? "added: " + model::without_secrets(model::text_at(*body, "line")) : "a line is removed";
+      body->contains("line") ? "added: " + model::without_secrets(model::text_at(*body, "line")) : "removed a line";
   co_return co_await change_files(std::move(edit), std::move(done));
 }
 
@@ -164,7 +164,7 @@ asio::awaitable<Answer> Logins::look_at_hba(json::object asked) {
   const auto own = co_await postgres::on_file_thread(files(), std::move(read));
   if (!own.first) co_return rest::text(503, own.first.error());
   const auto logins = co_await postgres::needed_logins(settings, snapshot->seen.store.cluster, login_deadline());
-  // An agent that is locked out must still answer: the change may be the one that mends it.
+  // An agent that cannot log in to its server must still answer: the change may be the one that fixes that.
   const auto stored = co_await postgres::stored_passwords(settings, login_deadline());
   json::object found;
   if (stored) {
@@ -236,13 +236,13 @@ asio::awaitable<Answer> Logins::look_at_api_login(json::object body) {
   co_return rest::document(200, told);
 }
 
-// Unlike other changes of files, this one is for an API that nothing guards.
+// Unlike other changes to files, this one is meant for an API without authentication.
 asio::awaitable<Answer> Logins::take_api_login(json::object body) {
   const auto settings = configuration_.settings();
   const model::Credentials login = login_in(body);
   if (!has_api_login(*settings, login)) {
     if (!settings->restapi.login_optional)
-      co_return rest::text(409, "it takes a login only while it sees matriarch.api_login_optional");
+      co_return rest::text(409, "it accepts new credentials only while it sees matriarch.api_login_optional turned on");
     std::function edit = [source = configuration_.source(), settings, login] {
       return file_with_api_login(source, *settings, login);
     };
@@ -262,7 +262,7 @@ asio::awaitable<Answer> Logins::change_files(std::function<model::Result<node_fi
   if (configuration_.settings() != in_force) co_return rest::text(200, std::move(done));
   auto undo = [before] { return node_files::rewrite(*before); };
   const auto undone = co_await postgres::on_file_thread(files(), std::move(undo));
-  co_return rest::text(409, "its configuration has a mistake and was not reloaded, see its log; " +
+  co_return rest::text(409, "its configuration has an error and was not reloaded (see its log); " +
                                 (undone ? "nothing was changed" : undone.error()));
 }
 

@@ -1,5 +1,5 @@
-// A node's side of `hba` and `rotate-password` (docs/authentication.md). It keeps no state: how far a rotation has come
-// is read from the files and the server, and each step is refused unless it is safe by those.
+// A node's side of `hba` and `rotate-password` (docs/authentication.md). It keeps no state: the progress of a rotation
+// is read from the files and the server, and a step is refused unless they show it to be safe.
 #pragma once
 
 #include <functional>
@@ -13,7 +13,7 @@
 
 namespace matriarch::node {
 
-// Empty: an admin may have the agent change this node's files.
+// Empty if an admin may have the agent change this node's files.
 std::string why_files_are_closed(const model::Settings& settings);
 
 class Logins {

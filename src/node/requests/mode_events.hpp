@@ -1,5 +1,5 @@
-// Pause and maintenance as events of their own. They are keys of the dynamic configuration, but an operator who reads
-// the night's events does not look for them among its changes.
+// Records pause and maintenance as separate events. They are keys of the dynamic configuration, but an operator who
+// reads the event log does not look for them among the configuration changes.
 #pragma once
 
 #include <boost/json/object.hpp>

@@ -36,7 +36,7 @@ std::chrono::microseconds since_epoch() {
 
 }  // namespace
 
-// Ids begin at the time, so that they grow from run to run without a look at the disk.
+// Ids start at the current time, so that they increase from run to run without reading the disk.
 NodeHistory::NodeHistory(const settings::LocalSource& source, std::shared_ptr<const model::Settings> settings,
                          runtime::Journal& journal)
     : journal_(journal),
@@ -100,7 +100,7 @@ void NodeHistory::follow(const ports::Snapshot& snapshot) {
   config_ = config;
 }
 
-// A copy of the roster, for when the store is down. No other thread changes it.
+// Keeps a copy of the roster, for when the store is down. No other thread changes the copy.
 void NodeHistory::note_members(const model::Cluster& cluster) {
   model::RecordedEvent record;
   record.kind = "members";
@@ -117,7 +117,7 @@ void NodeHistory::note_members(const model::Cluster& cluster) {
   members_ = std::move(record.details);
 }
 
-// Of the members' servers, so that a connection string can be given while the store is down.
+// Keeps the addresses of the members' servers, so that a connection string can be printed while the store is down.
 void NodeHistory::note_addresses(const model::Cluster& cluster) {
   model::RecordedEvent record;
   record.kind = "addresses";
@@ -134,7 +134,7 @@ void NodeHistory::note_addresses(const model::Cluster& cluster) {
   addresses_ = std::move(record.details);
 }
 
-// REQUIRES: mutex_. A member that misses the bell gets this news with the next.
+// REQUIRES: mutex_. A member that misses this notification fetches the events after the next one.
 void NodeHistory::ring_members() {
   for (const auto& member : members_) {
     if (member.key() == name_) continue;
@@ -149,7 +149,7 @@ void NodeHistory::ring_members() {
   }
 }
 
-// Null without an answer.
+// Returns null if there is no answer.
 boost::asio::awaitable<boost::json::value> NodeHistory::get(std::string api_url, std::string endpoint) {
   std::unique_lock lock(mutex_);
   const auto calls = client::make_member_calls(worker_.get_executor(), *settings_, false);
@@ -164,12 +164,12 @@ boost::asio::awaitable<rest::Answer> NodeHistory::fetch_news(std::string member)
   std::unique_lock lock(mutex_);
   const std::string api_url = model::text_at(members_, member);
   lock.unlock();
-  if (api_url.empty() || member == name_) co_return rest::text(404, "there is no such other member: ?from=NAME");
-  if (fetching_ >= kMostFetches) co_return rest::text(503, "too many members have rung");
+  if (api_url.empty() || member == name_) co_return rest::text(404, "?from=NAME does not name another member");
+  if (fetching_ >= kMostFetches) co_return rest::text(503, "too many notifications from members are in progress");
   ++fetching_;
   const auto news = co_await get(api_url, "matriarch/history/news");
   --fetching_;
-  if (!news.is_array()) co_return rest::text(502, "that member tells no news");
+  if (!news.is_array()) co_return rest::text(502, "could not fetch recent events from that member");
   const auto known = std::exchange(copied_[member], news.get_array());
   for (const auto& row : news.get_array()) {
     const auto event = model::read_event(row);
@@ -208,7 +208,7 @@ rest::History NodeHistory::for_api() {
   };
   history.trouble = [this] { return events_.trouble().empty() ? records_.trouble() : events_.trouble(); };
   history.answer = [this](rest::Target target, bool is_admin) {
-    // A client that hangs up must not reach into another thread.
+    // The cancellation caused by a client that disconnects must not reach into another thread.
     auto undisturbed =
         boost::asio::bind_cancellation_slot(boost::asio::cancellation_slot(), boost::asio::use_awaitable);
     return boost::asio::co_spawn(worker_, answer(std::move(target), is_admin), std::move(undisturbed));

@@ -2,7 +2,8 @@
 // (docs/event-log.md).
 //
 // The member that knows why the primary changed is often the one that is gone. So a member that records such an event
-// rings the others, and each fetches a copy from the address in its member key. Neither call needs or carries a login.
+// notifies the others (the "bell"), and each fetches a copy from the address in its member key. Neither call needs or
+// carries credentials.
 #pragma once
 
 #include <boost/asio/thread_pool.hpp>
@@ -21,14 +22,14 @@ namespace matriarch::node {
 
 class NodeHistory {
  public:
-  // Before the journal has its first event.
+  // Construct this before the journal has its first event.
   NodeHistory(const settings::LocalSource& source, std::shared_ptr<const model::Settings> settings,
               runtime::Journal& journal);
 
-  // Each snapshot, on the main thread.
+  // Called with each snapshot, on the main thread.
   void follow(const ports::Snapshot& snapshot);
   rest::History for_api();
-  // At the end, while the API still answers: waits a moment for the other members and for the disk.
+  // Called at shutdown, while the API still answers. Waits briefly for the other members and for the disk.
   void finish();
 
  private:
@@ -47,24 +48,24 @@ class NodeHistory {
   const std::vector<std::string> directories_;
   const std::uint64_t first_id_;
 
-  std::mutex mutex_;  // of this group; the journal is not called under it
+  std::mutex mutex_;  // guards this group; the journal is not called while it is held
   std::shared_ptr<const model::Settings> settings_;
-  boost::json::object members_;  // name -> API; outlasts their keys
+  boost::json::object members_;  // name -> API URL; kept after the member keys are gone
   boost::json::array news_;      // the last events that the others are to copy
   std::uint64_t next_record_;
   int ringing_ = 0;
   std::condition_variable rung_;
 
-  runtime::LeadEvents lead_events_;  // these three are the main thread's
+  runtime::LeadEvents lead_events_;  // these three belong to the main thread
   std::optional<model::ConfigKey> config_;
   boost::json::object addresses_;
 
-  std::map<std::string, boost::json::array> copied_;  // these two are the worker's
+  std::map<std::string, boost::json::array> copied_;  // these two belong to the worker
   int fetching_ = 0;
 
   runtime::EventFile events_, records_, samples_;
-  std::uint64_t next_sample_;           // the API's thread's
-  boost::asio::thread_pool worker_{1};  // so that health checks wait for none of this
+  std::uint64_t next_sample_;           // belongs to the API's thread
+  boost::asio::thread_pool worker_{1};  // so that health checks never wait for this work
 };
 
 }  // namespace matriarch::node

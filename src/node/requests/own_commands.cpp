@@ -13,7 +13,8 @@
 namespace matriarch::node {
 namespace {
 
-// Under its own name, which the commands that it suggests begin with. After an upgrade the file may be gone.
+// The program is run under its real name, because the commands that it suggests begin with that name. After an upgrade
+// the file may be gone.
 std::string own_program() {
   std::error_code failed;
   const auto file = std::filesystem::read_symlink("/proc/self/exe", failed);
@@ -28,7 +29,7 @@ struct OwnProgram {
 // A thread costs memory, and most nodes never show a dashboard.
 using Threads = std::shared_ptr<std::optional<postgres::FileThreads>>;
 
-// It has ended before it had a result, or had asked a member.
+// True if the command ended before it had a result or had asked a member.
 bool only_tells_of_error(const std::string& output) {
   const auto document = model::read_json(output);
   return !model::text_at(document, "error").empty() && model::array_at(document, "members").empty();
@@ -49,7 +50,7 @@ boost::asio::awaitable<model::Result<std::string>> run(Threads threads, OwnProgr
   const auto outcome = co_await postgres::run_child(**threads, std::move(request), postgres::deadline_in(limit));
   if (!outcome)
     co_return std::unexpected(fmt::format("could not run 'matriarch {}': {}", words.front(), outcome.error()));
-  // Its exit code also tells how the cluster is.
+  // A failing exit code alone is not an error, since it also reports the cluster's health.
   if (outcome->output.empty() || (!outcome->success() && only_tells_of_error(outcome->output)))
     co_return std::unexpected(fmt::format("'matriarch {}' {}", words.front(), outcome->describe()));
   co_return outcome->output;

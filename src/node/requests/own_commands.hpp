@@ -1,5 +1,4 @@
-// The operator's commands, each run beside the agent in a process of its own: whatever happens to it, the agent goes
-// on.
+// Runs the operator's commands, each in its own process, so that the agent continues whatever happens to a command.
 #pragma once
 
 #include "rest/commands.hpp"
@@ -7,7 +6,7 @@
 
 namespace matriarch::node {
 
-// With the configuration of this node.
+// The commands use this node's configuration.
 rest::RunCommand own_commands(const settings::LocalSource& source);
 
 }  // namespace matriarch::node

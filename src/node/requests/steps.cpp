@@ -145,7 +145,7 @@ asio::awaitable<json::object> Steps::run(json::object request, Watch watch) {
     watch.goes_on = nullptr;
     const auto tidied = co_await run_process(request, watch);
     const std::string left = text_at(tidied.value_or(json::object()), "failure");
-    news["failure"] = "it was ended halfway" + (left.empty() ? "" : ", but " + left);
+    news["failure"] = "the step was interrupted" + (left.empty() ? "" : ", but " + left);
   }
   if (json::object how = model::object_at(model::object_at(news, "result"), "agent_starts"); !how.empty()) {
     auto start = operations::decode<operations::ServerStart>(how);
@@ -160,9 +160,10 @@ asio::awaitable<json::object> Steps::run(json::object request, Watch watch) {
   co_return news;
 }
 
-// The node's file may name other programs by now. The next agent finds the server running, and takes the lock for it.
+// The node's file may name other binaries by now. The next agent finds the server running, and acquires the lock for
+// it.
 asio::awaitable<std::string> Steps::start_primary(operations::ServerStart how, json::object dynamic) {
-  if (postgres_ == nullptr) co_return "this member is not held: its agent starts the server by the rules";
+  if (postgres_ == nullptr) co_return "this member is not held by an operation: its agent starts the server normally";
   Configuration configuration = place_.configuration;
   const auto made = configuration.make(std::move(dynamic), false);
   if (!made) co_return made.error();
@@ -190,7 +191,7 @@ asio::awaitable<rest::Answer> Steps::read_catalogs(std::int64_t offset) {
   co_return co_await postgres::on_file_thread(files(), std::move(read));
 }
 
-// Not asked while a step runs: that may be moving the server's files.
+// Not checked while a step runs, since the step may be moving the server's files.
 asio::awaitable<bool> Steps::runs_promoted_by_hand() {
   auto look = [settings = place_.configuration.settings()] {
     return system::exists(settings->postgresql.data_dir + "/postmaster.pid") &&
@@ -210,7 +211,8 @@ void Steps::follow(const ports::Snapshot& snapshot) {
     return;
   const model::Cluster& cluster = *seen.store.cluster;
   const auto now = std::chrono::steady_clock::now();
-  // The stamp changes at each reload, and so with pg_hba.conf. The ledger's revision tells of another repository.
+  // The stamp changes at each reload, and therefore with pg_hba.conf. The ledger's revision changes with the
+  // repository.
   std::string state = fmt::format("{} {} {}", cluster.config ? cluster.config->revision.value : 0,
                                   seen.postgres.access_stamp, text_at(cluster.backups.document, "revision"));
   if (state != saved_state_ && now >= saving_rests_until_) {
@@ -237,7 +239,8 @@ asio::awaitable<void> Steps::save_configuration(std::string state, json::object 
   const std::string failure = text_at(news, "failure");
   if (failure.empty()) saved_state_ = std::move(state);
   if (std::exchange(failure_to_save_, failure).empty() && !failure.empty())
-    place_.journal.log(ports::Level::kWarning, "the configuration is not in the repository yet: " + failure);
+    place_.journal.log(ports::Level::kWarning,
+                       "could not yet save the configuration to the backup repository: " + failure);
   saving_rests_until_ = postgres::deadline_in(std::chrono::seconds(failure.empty() ? 0 : 10));
 }
 

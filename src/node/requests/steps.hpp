@@ -1,4 +1,4 @@
-// This member's part in long operations (src/operations/README.md): the processes of its steps, and its drivers.
+// This member's part in operations (src/operations/README.md): the processes of its steps, and its coordinators.
 #pragma once
 
 #include "node/configuration/configuration.hpp"
@@ -15,14 +15,14 @@ namespace matriarch::node {
 
 struct StepsPlace {
   boost::asio::any_io_executor executor;
-  boost::asio::any_io_executor of_calls;  // they read certificates
+  boost::asio::any_io_executor of_calls;  // a separate executor, because calls read certificates
   const Configuration& configuration;
   std::string run_directory;
   ports::Store& store;
   ports::Clock& clock;
   ports::Journal& journal;
-  std::function<ports::Store*()> next_store;  // null: there is none
-  // Has the agent read its files again, and waits until they are in force. Returns why they are not.
+  std::function<ports::Store*()> next_store;  // returns null if there is none
+  // Has the agent reread its files, and waits until they are in effect. Returns the reason if they are not.
   std::function<boost::asio::awaitable<std::string>()> reload;
 };
 
@@ -31,12 +31,12 @@ class Steps final : public operations::Host {
  public:
   explicit Steps(StepsPlace place);
 
-  // As it was when this agent began. The agent ends when that changes, and the guardian starts the next.
+  // The state when this agent started. The agent exits when that changes, and the guardian starts the next one.
   bool is_held() const override { return is_held_; }
   boost::asio::awaitable<bool> runs_promoted_by_hand();
-  // No step runs, and no backup of the schedule.
+  // True if neither a step nor a scheduled backup is running.
   bool is_idle() const;
-  // Lets a step have the server of a held member started. Both outlive this.
+  // Allows a step to start the server of a held member. Both arguments outlive this object.
   void may_start(ports::Postgres& postgres, ports::Guardian& guardian);
   // POST /matriarch/steps, /matriarch/operation, and below. REQUIRES: access was granted.
   boost::asio::awaitable<rest::Answer> answer(net::HttpRequest request, std::string actor);
@@ -44,17 +44,17 @@ class Steps final : public operations::Host {
   // For a member that is not held.
   void begin_liaison(std::function<void()> on_asked);
   std::optional<model::OtherSiteSeen> other_site() const { return liaison_ ? liaison_->seen() : std::nullopt; }
-  // The primary runs `backup due` when the schedule may want a backup or a verification, and sends each change of
-  // its configuration to the repository.
+  // On the primary, runs `backup due` when a scheduled backup or verification may be due, and sends each change of the
+  // configuration to the repository.
   void follow(const ports::Snapshot& snapshot);
 
  private:
   std::optional<operations::Guard> guard_of(std::string_view step) const override;
   std::string why_files_are_closed() const override;
   boost::asio::awaitable<boost::json::object> run(boost::json::object request, Watch watch) override;
-  // Nothing if the step's process was ended halfway.
+  // Returns nothing if the step's process was interrupted.
   boost::asio::awaitable<std::optional<boost::json::object>> run_process(boost::json::object request, Watch watch);
-  // Returns why it has failed.
+  // Returns the reason if it fails.
   boost::asio::awaitable<std::string> start_primary(operations::ServerStart how, boost::json::object dynamic);
   boost::asio::awaitable<rest::Answer> read_catalogs(std::int64_t offset);
   boost::asio::awaitable<void> keep_schedule();

@@ -46,7 +46,7 @@ bool is_in_pod(const KubernetesSettings& settings) {
          has_content(settings.tls.cafile) && has_content(kTokenFile);
 }
 
-// TLS reads files. What stands in the kubeconfig itself becomes one that is in memory alone, for as long as we run.
+// TLS reads files, so data embedded in the kubeconfig becomes an in-memory file that lasts as long as the process.
 model::Result<std::string> file_of(const settings::PemSource& source, const char* what) {
   if (source.data.empty()) return source.file;
   const auto pem = net::base64_decode(source.data);
@@ -70,7 +70,7 @@ model::Result<net::TlsClientSettings> tls_of(const settings::Kubeconfig& found) 
                                 .keyfile = *key};
 }
 
-// `tls`: nothing for a server that is spoken to in clear text.
+// `tls` is empty for a server that is reached without encryption.
 Access access_by(net::TcpEndpoint server, const std::optional<net::TlsClientSettings>& tls, bool bypass) {
   kubernetes::ClientSettings client;
   if (tls) {
@@ -79,7 +79,7 @@ Access access_by(net::TcpEndpoint server, const std::optional<net::TlsClientSett
     server.tls = *context;
     if (bypass) {
       auto by_address = *tls;
-      by_address.verify_host = false;  // their certificates name the service
+      by_address.verify_host = false;  // the API servers' certificates name the service
       const auto addressed = net::RenewedTls::open(by_address);
       if (!addressed) return std::unexpected(addressed.error().what);
       client.bypass = *addressed;
@@ -99,7 +99,7 @@ Access from_pod(const KubernetesSettings& settings, bool bypass) {
 
 Access by_kubeconfig(const settings::Kubeconfig& found, bool bypass) {
   const auto url = net::parse_http_url(found.server, kHttps);
-  if (!url) return std::unexpected(fmt::format("\"{}\" is no address of a server", found.server));
+  if (!url) return std::unexpected(fmt::format("\"{}\" is not a valid server address", found.server));
   std::optional<net::TlsClientSettings> tls;
   if (url->is_tls) {
     const auto files = tls_of(found);
@@ -123,11 +123,11 @@ Access from_kubeconfig(const KubernetesSettings& settings, bool bypass) {
       std::filesystem::absolute(named.empty() ? variable("HOME") + "/.kube/config" : named);
   const auto text = system::read_file(file, 1u << 20);
   if (!text && text.error().code == EFBIG)
-    return std::unexpected(file.string() + " is longer than the 1 MiB that a kubeconfig may have");
+    return std::unexpected(file.string() + " exceeds the limit of 1 MiB for a kubeconfig");
   if (!text) {
     return std::unexpected(
-        fmt::format("Kubernetes cannot be found: this is no Pod with a service account, and {} cannot be read. "
-                    "Name one kubeconfig in the variable KUBECONFIG",
+        fmt::format("could not find Kubernetes: this is not a Pod with a service account, and {} cannot be read. Set "
+                    "KUBECONFIG to a single kubeconfig file",
                     file.string()));
   }
   const auto found = settings::read_kubeconfig(*text, settings.context, file.parent_path().string());

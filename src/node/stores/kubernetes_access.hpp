@@ -1,4 +1,4 @@
-// How this node reaches Kubernetes: from within a Pod, or by kubectl's file.
+// How this node reaches Kubernetes: from within a Pod, or through a kubeconfig.
 #pragma once
 
 #include <expected>
@@ -11,11 +11,12 @@
 
 namespace matriarch::node {
 
-// The error names the file and what is wrong with it. `user_timeout`: of connections on which nothing is confirmed.
+// The error names the file and what is wrong with it. `user_timeout` limits how long sent data may remain
+// unacknowledged on a connection.
 model::Result<store::kubernetes::ClientSettings> kubernetes_client_settings(const model::KubernetesSettings& settings,
                                                                             model::Milliseconds user_timeout);
 
-// Of this node in that cluster.
+// This node's place in the Kubernetes cluster.
 store::kubernetes::Place kubernetes_place(const model::Settings& node, const model::KubernetesSettings& settings);
 
 }  // namespace matriarch::node

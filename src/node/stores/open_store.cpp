@@ -50,7 +50,7 @@ void apply_to_etcd(const Settings& settings, auto& records, auto& leases, const 
   });
 }
 
-// etcd, and the embedded store, which speaks the same.
+// etcd, and the embedded store, which speaks the same protocol.
 class EtcdStore final : public OpenStore {
  public:
   EtcdStore(const Settings& settings, const etcd::ClientSettings& client, const StorePlace& place)
@@ -117,7 +117,7 @@ class ConsulStore final : public OpenStore {
   void apply(const Settings& settings) override {
     records_.set_silence_bound(silence_bound(settings));
     const auto* wanted = std::get_if<model::ConsulSettings>(&settings.store);
-    if (wanted == nullptr) return;  // another store by now, which counts from the next start on
+    if (wanted == nullptr) return;  // the store kind has changed, which takes effect at the next start
     records_.set_token(wanted->token);
     records_.register_service(service_of(settings, *wanted));
     asio::post(executor_, [this, token = wanted->token] { leases_.set_token(token); });
@@ -130,7 +130,7 @@ class ConsulStore final : public OpenStore {
   consul::LeaseStore leases_;
 };
 
-// The session outlives the agent: the next one goes on with it, as long as the machine has not been started anew.
+// The session outlives the agent: the next agent continues it, unless the machine has been rebooted.
 std::string session_file(const std::string& run_directory) {
   return run_directory + "/zookeeper.session";
 }
@@ -147,7 +147,8 @@ zookeeper::Ticket earlier_session(const std::string& run_directory) {
   return ticket;
 }
 
-// Not synced: it is worth nothing after a crash of the machine. Without it the next agent asks for the lease anew.
+// The file is not synced, since it is worthless after a crash of the machine. Without it, the next agent acquires the
+// lease again.
 void keep_session(const std::string& run_directory, const zookeeper::Ticket& ticket) {
   const std::string path = session_file(run_directory), made = path + ".tmp";
   const system::Fd file(::open(made.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600));
@@ -233,7 +234,7 @@ model::Result<std::unique_ptr<OpenStore>> open_store(const Settings& settings, S
           kubernetes_client_settings(std::get<model::KubernetesSettings>(settings.store), settings.dynamic.timing.ttl),
           settings, place);
   }
-  return std::unexpected(std::string("a store of no known kind"));
+  return std::unexpected(std::string("unknown kind of store"));
 }
 
 model::Result<std::unique_ptr<ports::Store>> open_records(asio::any_io_executor executor, const Settings& settings) {
@@ -271,7 +272,7 @@ model::Result<std::unique_ptr<ports::Store>> open_records(asio::any_io_executor 
                                                  std::make_shared<kubernetes::Node>(ttl), silent);
     }
   }
-  return std::unexpected(std::string("a store of no known kind"));
+  return std::unexpected(std::string("unknown kind of store"));
 }
 
 }  // namespace matriarch::node

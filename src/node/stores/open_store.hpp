@@ -13,19 +13,19 @@
 
 namespace matriarch::node {
 
-// Both ends, each on its own executor: the records for the agent, the lease for the keeper.
+// Both clients, each on its own executor: the records for the agent, and the lease for the keeper.
 class OpenStore {
  public:
   virtual ~OpenStore() = default;
   virtual store::RecordStore& records() = 0;
   virtual ports::LeaseStore& leases() = 0;
-  // Credentials and times that were read again. On the agent's executor.
+  // Applies reloaded credentials and timeouts. Call this on the agent's executor.
   virtual void apply(const model::Settings& settings) = 0;
 };
 
 struct StorePlace {
   boost::asio::any_io_executor records, leases;
-  std::string run_directory;  // of the node whose embedded store is near
+  std::string run_directory;  // of the node with the local embedded store
   std::function<void(std::string)> report;
 };
 

@@ -14,7 +14,7 @@ using ports::Level;
 namespace {
 
 std::string left_behind(const std::filesystem::path& path, const std::error_code& cause) {
-  return fmt::format("store move: cannot clear {} away: {}. Do so before the next move", path.string(),
+  return fmt::format("store move: could not remove {}: {}. Remove it before the next move", path.string(),
                      cause.message());
 }
 
@@ -57,13 +57,13 @@ asio::awaitable<void> SecondStore::run_or_end_embedded_store() {
   const auto told = co_await guardian_.want_store(embedded_ != nullptr);
   if (!told) journal_.log(Level::kError, "store move: " + told.error());
   if (!told || embedded_) co_return;
-  // Its members and their secret would be in the way of a later move there.
+  // The members and the secret in this directory would obstruct a later move back to the embedded store.
   const std::string& directory = std::get<model::EmbeddedStoreSettings>(before->store).data_dir;
   const std::string aside =
       fmt::format("{}.unused-{}", directory, world_.clock.wall_now().time_since_epoch() / std::chrono::seconds(1));
   std::filesystem::rename(directory, aside, failed);
   if (failed) co_return journal_.log(Level::kError, left_behind(directory, failed));
-  journal_.log(Level::kInfo, fmt::format("the embedded store has ended: {} may be deleted", aside));
+  journal_.log(Level::kInfo, fmt::format("the embedded store has stopped: {} can be deleted", aside));
 }
 
 asio::awaitable<void> SecondStore::follow_move() {
@@ -83,19 +83,20 @@ asio::awaitable<void> SecondStore::follow_move() {
   std::function<std::string()> enter = [this, section] { return enter_next_store(section); };
   const bool keeper_has_left = co_await mover_->run(std::move(enter));
   mover_.reset();
-  if (keeper_has_left) begin_anew("the old store was opened again");
+  if (keeper_has_left) begin_anew("the old store was reopened");
 }
 
 std::string SecondStore::enter_next_store(const std::string& section) {
   const auto noted = system::write_atomically(moved_note(place_.run_directory), section);
-  if (!noted) return "this member cannot follow: " + noted.error().message();
+  if (!noted) return "this member cannot switch to the new store: " + noted.error().message();
   journal_.event("store_moved", {{"to", section}});
   begin_anew("the cluster has moved to " + section);
 }
 
-// The guardian starts the next agent at once, whose rules remember no version of another store. PostgreSQL goes on.
+// The guardian starts the next agent at once, whose rules remember no revision of another store. PostgreSQL keeps
+// running.
 void SecondStore::begin_anew(const std::string& why) {
-  journal_.log(Level::kInfo, why + ": the agent begins anew there");
+  journal_.log(Level::kInfo, why + ": restarting the agent to use that store");
   journal_.finish(std::chrono::milliseconds(50));
   std::_Exit(0);
 }

@@ -15,9 +15,9 @@ class SecondStore {
   SecondStore(const Configuration& configuration, StorePlace place, agent::World world, agent::Agent& agent,
               runtime::GuardedPostmaster& guardian, runtime::Journal& journal);
 
-  // After the configuration was made anew.
+  // Call this after the configuration has been rebuilt.
   void follow_configuration();
-  // Of the next store; null: there is none.
+  // The records of the next store, or null if there is none.
   ports::Store* records() { return mover_ ? &opened_.back()->records() : nullptr; }
 
  private:
@@ -33,7 +33,7 @@ class SecondStore {
   agent::Agent& agent_;
   runtime::GuardedPostmaster& guardian_;
   runtime::Journal& journal_;
-  std::shared_ptr<const model::Settings> next_, embedded_;  // as they are acted on
+  std::shared_ptr<const model::Settings> next_, embedded_;  // the settings currently acted on
   std::optional<agent::Mover> mover_;
   std::vector<std::unique_ptr<OpenStore>> opened_;  // each lives on two threads, and ends with the process
   bool is_running_ = false, has_news_ = false;
