@@ -1,5 +1,5 @@
-// Writes the accepted dynamic configuration beside the data. It has a thread of its own, so a slow disk holds nobody
-// up.
+// Writes the accepted dynamic configuration to the data directory. It has its own thread, so that a slow disk does not
+// block the caller.
 #pragma once
 
 #include <condition_variable>
@@ -19,7 +19,7 @@ class CacheWriter {
   // `complain` is called on the writer's thread.
   CacheWriter(std::string data_dir, std::function<void(const Complaint&)> complain);
 
-  // Returns at once. A document that is still waiting when the next one comes is not written.
+  // Returns at once. A document that is still queued when the next one arrives is not written.
   void write(model::DynamicSettings accepted);
 
  private:
@@ -30,7 +30,7 @@ class CacheWriter {
   std::mutex mutex_;
   std::condition_variable_any given_;
   std::optional<model::DynamicSettings> next_;
-  std::jthread thread_;  // last: it uses the others
+  std::jthread thread_;  // last, because it uses the other members
 };
 
 }  // namespace matriarch::settings

@@ -82,7 +82,7 @@ std::optional<model::StandbyClusterSettings> read_standby_cluster(Document& docu
                                          .recovery_min_apply_delay = scalar("recovery_min_apply_delay"),
                                          .create_replica_methods = reader.texts("create_replica_methods")};
   if (section.contains("primary_slot_name")) {
-    if (!reader.has("primary_slot_name")) reader.wrong("primary_slot_name", "is null", "leave the key out to use no slot");
+    if (!reader.has("primary_slot_name")) reader.wrong("primary_slot_name", "is null", "omit the key to use no slot");
     settings.primary_slot_name = scalar("primary_slot_name");
   }
   return settings;
@@ -103,7 +103,7 @@ json::object read_slots(Document& document) {
     }
     for (const auto& [name, properties] : value->get_object()) {
       if (is_slot_name(name)) slots[name] = properties;
-      else document.fall_back(fmt::format("{}.{}", key, std::string_view(name)), properties, "is not the name of a slot", "nothing");
+      else document.fall_back(fmt::format("{}.{}", key, std::string_view(name)), properties, "is not a valid replication slot name", "nothing");
     }
     return slots;
   }
@@ -130,7 +130,7 @@ model::MaintenanceNote read_note(const json::value& value, const std::string& pa
   model::MaintenanceNote note{.by = reader.text("by"), .reason = reader.text("reason")};
   const std::string until = reader.text("until");
   if (!until.empty()) note.until = model::parse_timestamp(until);
-  if (!until.empty() && !note.until) reader.wrong("until", "is not a time with its zone", "write it as 2030-03-04T05:06:07+00:00");
+  if (!until.empty() && !note.until) reader.wrong("until", "is not a timestamp with a time zone", "write it as 2030-03-04T05:06:07+00:00");
   return note;
 }
 
@@ -263,7 +263,7 @@ Complaints without_effect(const json::object& document, const Accepted& accepted
   for (const auto& [name, definition] : accepted.settings.slots) {
     if (model::read_permanent_slot(definition)) continue;
     const std::string path = fmt::format("slots.{}", std::string_view(name));
-    found.push_back({.path = path, .value = shown_value(path, definition), .wrong = "describes no slot", .right = "expected type: physical, or type: logical with database and plugin"});
+    found.push_back({.path = path, .value = shown_value(path, definition), .wrong = "is not a valid slot definition", .right = "expected type: physical, or type: logical with database and plugin"});
   }
   const json::object ours{{"matriarch", model::object_at(document, "matriarch")}};
   check_keys(ours, {.keys = dynamic_keys(), .strict = true}, found);
@@ -327,7 +327,7 @@ Complaints refuse_change(const json::object& before, const json::object& after, 
   if (!wanted) return wanted.error();
   const auto present = accept_dynamic(before, limits);
   if (present && !wanted->settings.backup.stanza.empty() && wanted->settings.backup.generation < present->settings.backup.generation) {
-    return {{.path = "matriarch.backup.generation", .wrong = "must not go down, or the repository would take no more WAL of this cluster",
+    return {{.path = "matriarch.backup.generation", .wrong = "must not decrease, or the repository would refuse this cluster's WAL",
              .right = fmt::format("keep it at {}", present->settings.backup.generation)}};
   }
   Complaints old_mistakes = present ? without_effect(before, *present) : Complaints{};

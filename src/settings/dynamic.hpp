@@ -30,7 +30,7 @@ std::expected<Accepted, Complaints> accept_dynamic(const boost::json::object& do
 
 // False for what a store would refuse, or no node could read from it.
 bool can_be_stored(const boost::json::object& document);
-inline constexpr const char* kCannotBeStored = "The configuration is larger than 1 MiB, or has more than 32 levels";
+inline constexpr const char* kCannotBeStored = "The configuration is larger than 1 MiB, or is nested more than 32 levels deep";
 
 // What must keep a change from being stored (a 400 of `PATCH /config` and `PUT /config`): the document would be
 // rejected, or the change brings a value that does not parse or a setting that no PostgreSQL takes. Old mistakes that the change leaves alone are no obstacle.

@@ -125,7 +125,7 @@ std::expected<void, Complaint> write_cache(const std::string& data_dir, const mo
     ::unlink(temporary.c_str());
     return std::unexpected(problem(path, "written", error));
   }
-  if (const int failed = sync_directory(data_dir); failed != 0) return std::unexpected(problem(path, "made durable", failed));
+  if (const int failed = sync_directory(data_dir); failed != 0) return std::unexpected(problem(path, "synced to disk", failed));
   return {};
 }
 

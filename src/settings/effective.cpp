@@ -164,18 +164,18 @@ class Maker {
       complain({.path = "name", .wrong = fmt::format("Node 'name' can't be set to '{}'", kReservedName)});
     }
     if (settings.scope.find('/') != std::string::npos) {
-      complain({.path = "scope", .value = settings.scope, .wrong = "contains a /, which separates the keys of the store"});
+      complain({.path = "scope", .value = settings.scope, .wrong = "contains a /, which the store uses as its key separator"});
     }
     if (settings.name.text.find('/') != std::string::npos) {
-      complain({.path = "name", .value = settings.name.text, .wrong = "contains a /, which separates the keys of the store"});
+      complain({.path = "name", .value = settings.name.text, .wrong = "contains a /, which the store uses as its key separator"});
     }
     for (const auto& [key, text] : {std::pair("scope", settings.scope), std::pair("name", settings.name.text), std::pair("site", settings.site)}) {
       const bool has_control = std::any_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 0x7F; });
-      if (has_control) complain({.path = key, .value = shown_value(key, boost::json::string(text)), .wrong = "has a line end, a tab or another control character in it"});
+      if (has_control) complain({.path = key, .value = shown_value(key, boost::json::string(text)), .wrong = "contains a line break, a tab or another control character"});
       if (const auto why = why_not_meant_so(text)) complain({.severity = Severity::kWarning, .path = key, .value = text, .wrong = *why});
     }
     if (const auto why = model::why_never_synchronous(settings.name)) {
-      complain({.severity = Severity::kWarning, .path = "name", .value = settings.name.text, .wrong = *why + ", so that this member never becomes a synchronous standby", .right = "take a name of ASCII letters, digits, - and _"});
+      complain({.severity = Severity::kWarning, .path = "name", .value = settings.name.text, .wrong = *why + ", so this member can never become a synchronous standby", .right = "use only ASCII letters, digits, - and _ in the name"});
     }
     Reader own = reader.section("matriarch");
     fill(own, local_keys(), settings);
@@ -236,7 +236,7 @@ class Maker {
     read_store(local_, context, result_.settings, result_.complaints);
     result_.settings.signpost = read_signpost(local_, result_.complaints);
     if (circumstances_.purpose == Purpose::kWitness && !local_.contains("embedded") && !local_.contains("raft")) {
-      complain({.path = "embedded", .wrong = "is not defined.", .right = "a witness votes in the embedded store and does nothing else"});
+      complain({.path = "embedded", .wrong = "is not defined.", .right = "a witness requires the embedded store"});
     }
   }
 

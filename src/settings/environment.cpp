@@ -207,7 +207,7 @@ std::optional<std::string> hint_for(std::string_view prefix, const std::string& 
   for (const Key& key : local_keys()) {
     const std::string path(key.name()), spelt_out = in_capitals(path);
     if (name != spelt_out && "MATRIARCH_" + name != spelt_out) continue;
-    if (key.more.variable == Reading::kNone) return fmt::format("{} can only be set in the file", path);
+    if (key.more.variable == Reading::kNone) return fmt::format("{} can only be set in the configuration file", path);
     return fmt::format("did you mean {}{}?", prefix, variable_of(path));
   }
   const auto near = nearest(name, names);
@@ -223,7 +223,7 @@ class Collector {
     if (variable.empty()) return;
     auto value = convert(text, rule.reading);
     if (!value) {
-      warn(variable, rule.path, fmt::format("is not usable as {} and is ignored", word_of(rule.reading)), text);
+      warn(variable, rule.path, fmt::format("is not a valid {} and is ignored", word_of(rule.reading)), text);
       return;
     }
     set_at(result_.tree, rule.path, std::move(*value));
@@ -240,7 +240,7 @@ class Collector {
       const bool has_pattern = prefix == "PATRONI_" && underscore != std::string::npos && is_suffix(rest.substr(underscore + 1));
       if (!hint && !has_pattern) continue;
       result_.complaints.push_back({.severity = Severity::kWarning,
-                                    .wrong = "names no key of the configuration and is ignored",
+                                    .wrong = "does not match any configuration key and is ignored",
                                     .right = hint.value_or(""),
                                     .where = fmt::format("environment variable {}", variable)});
     }

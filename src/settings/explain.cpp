@@ -41,7 +41,7 @@ void note_given(const json::object& tree, const std::string& above, const Origin
   }
 }
 
-// Without its quotes, and without a remark behind it.
+// Returns the value without its quotes and without a trailing comment.
 std::string_view value_at_start_of(std::string_view text) {
   if (!text.starts_with('\'')) return trimmed(text.substr(0, text.find('#')));
   std::size_t end = text.find('\'', 1);
@@ -72,11 +72,11 @@ std::string what_a_change_needs(const std::string& path) {
       path.starts_with("postgresql.parameters") && dot != std::string::npos) {
     const auto condition = restart_condition(path.substr(dot + 1));
     return condition ? "needs a restart of PostgreSQL" + (condition->empty() ? "" : " " + *condition)
-                     : "needs a reload, which edit-config does by itself";
+                     : "needs a reload, which edit-config does automatically";
   }
   const Key* key = row_for(path);
   if (key == nullptr) return "is not known to Matriarch";
-  if (key->more.support == Support::kNoEffect) return fmt::format("does nothing: {}", key->more.note);
+  if (key->more.support == Support::kNoEffect) return fmt::format("has no effect: {}", key->more.note);
   switch (key->apply) {
     case Apply::kReload:
       return "needs a reload";
@@ -85,7 +85,7 @@ std::string what_a_change_needs(const std::string& path) {
     case Apply::kAgentRestart:
       return "needs a restart of the service";
     case Apply::kBootstrap:
-      return "does nothing once the cluster exists";
+      return "has no effect once the cluster exists";
     case Apply::kDynamicOnly:
       break;
   }
@@ -114,7 +114,7 @@ class Explainer {
     note_given(layers.dynamic, "", {}, "the dynamic configuration", dynamic_);
     note_given(read_server_file(layers.auto_conf), std::string(kParameterPrefix), {}, "ALTER SYSTEM", altered_);
     note_derived();
-    // What of the dynamic configuration counts here is what the agent's own merge leaves of it.
+    // Only the part of the dynamic configuration that survives the agent's own merge is in effect.
     Complaints told_already;
     json::object shared =
         effective_.settings.lock_commands ? without_commands(layers.dynamic, told_already) : layers.dynamic;
@@ -144,7 +144,7 @@ class Explainer {
   }
 
   ExplainedKey explain_key(const std::string& path) const {
-    std::vector<GivenValue> values, ignored;  // the strongest first
+    std::vector<GivenValue> values, ignored;  // highest precedence first
     const auto offer = [&](const GivenValues& layer, const std::string& at, bool counts) {
       if (!layer.contains(at)) return;
       GivenValue given = layer.at(at);
@@ -172,7 +172,7 @@ class Explainer {
       values.push_back(std::move(fallback));
     if (const auto time = time_in_force(path); time && *time != values.front().value) {
       if (dynamic_.contains(path))
-        values.insert(values.begin(), {*time, "what the store and the other two times allow"});
+        values.insert(values.begin(), {*time, "the limits of the store and the other two timeouts"});
       else
         values.front().value = *time;
     }
@@ -185,7 +185,7 @@ class Explainer {
             key != nullptr && parameter.empty() ? std::string(key->about) : ""};
   }
 
-  // The complaints about these keys tell where a value is adjusted, or replaced by its default.
+  // The complaints about these keys show where a value is adjusted, or replaced by its default.
   Complaints complaints_of(const std::set<std::string>& paths) const {
     Complaints found = effective_.rejected;
     std::ranges::copy_if(effective_.complaints, std::back_inserter(found), [&](const Complaint& complaint) {
@@ -196,7 +196,7 @@ class Explainer {
   }
 
  private:
-  // Files that the site's file includes are not read here.
+  // Files that the user's postgresql.conf includes are not read here.
   void note_derived() {
     const json::object base = read_server_file(layers_.base_conf);
     const bool includes = std::ranges::any_of(base, [](const auto& line) { return line.key().starts_with("include"); });
@@ -205,15 +205,15 @@ class Explainer {
     for (const auto& [name, value, reason] : model::derived_parameters_in(layers_.conf)) {
       const std::string path = std::string(kParameterPrefix) + name;
       derived_[path] = {value, fmt::format("matriarch.derive_parameters: {}{}", reason,
-                                           includes ? "; a file that " + file + " includes would win" : "")};
+                                           includes ? "; a file included by " + file + " would override this" : "")};
       for (const auto& line : base) {
         if (lower_case(line.key()) == name) base_[path] = {std::string(line.value().get_string()), file};
       }
     }
   }
 
-  // ttl, loop_wait or retry_timeout as it is in force. Defaults and limits depend on the store, which only a node's
-  // file names.
+  // The effective value of ttl, loop_wait or retry_timeout. Their defaults and limits depend on the store, which only a
+  // node's file names.
   std::optional<std::string> time_in_force(const std::string& path) const {
     const model::Timing& timing = effective_.settings.dynamic.timing;
     const std::map<std::string, model::Milliseconds> times{

@@ -1,4 +1,4 @@
-// Where the value of a key comes from on one node, and what a change of it needs. No secret is shown.
+// Explains where the value of a key comes from on one node, and what it takes to change it. Secrets are masked.
 #pragma once
 
 #include <expected>
@@ -33,11 +33,11 @@ struct ExplainedKey {
 
 struct Explanation {
   std::vector<ExplainedKey> keys;
-  Complaints complaints;  // of these keys, and of all unknown ones
+  Complaints complaints;  // about these keys, and about all unknown keys
 };
 
-// `wanted` is a key, a section, or the bare name of a setting of PostgreSQL; empty: every key that is set. The error
-// names the nearest known key.
+// `wanted` is a key, a section, or the bare name of a PostgreSQL parameter. If it is empty, every key that is set is
+// explained. The error names the closest known key.
 model::Result<Explanation> explain(const Layers& layers, std::string wanted);
 
 }  // namespace matriarch::settings

@@ -1,5 +1,5 @@
-// How the value of a key becomes a field of model::Settings. What the field is initialised with is the default, and
-// stands nowhere else.
+// How the value of a key becomes a field of model::Settings. The field's initializer is the only definition of the
+// default.
 #pragma once
 
 #include <algorithm>
@@ -23,9 +23,9 @@ template <typename T>
 using At = T& (*)(model::Settings&);
 
 struct Field {
-  // Leaves alone what the section does not say.
+  // Leaves the field unchanged if the section lacks the key.
   std::function<void(Reader& section, std::string_view key, model::Settings&)> read;
-  std::function<std::string(model::Settings&)> shown;  // as an operator would write it
+  std::function<std::string(model::Settings&)> shown;  // as a user would write it
   explicit operator bool() const { return static_cast<bool>(read); }
 };
 
@@ -35,14 +35,14 @@ Field path(At<std::string> at);
 Field secret(At<std::string> at);
 Field texts(At<std::vector<std::string>> at);
 Field mapping(At<std::map<std::string, std::string>> at);
-Field megabytes(At<std::int64_t> at);  // the field is in bytes; other units may be named
+Field megabytes(At<std::int64_t> at);  // the field is in bytes; the value may have another unit
 Field whole_seconds(At<model::Milliseconds> at, std::int64_t least = 0);
 Field duration(At<model::Milliseconds> at, model::Milliseconds least, model::Milliseconds most);
-// An interval of a schedule. It also takes "2w" and "never". A bare number up to `most_days` is surely meant as days,
-// so it is read as that, with a complaint.
+// An interval of a schedule, which also accepts "2w" and "never". A bare number up to `most_days` almost certainly
+// means days, so it is read as days and reported.
 Field period(At<model::Milliseconds> at, int most_days, bool may_be_never = true);
 
-// A larger value than `enough` counts as `enough`.
+// A value above `enough` is clamped to `enough`.
 template <typename T>
 Field number(At<T> at, std::int64_t least = 0,
              std::int64_t enough = std::min<std::uint64_t>(std::numeric_limits<T>::max(), 1ull << 62)) {
@@ -53,7 +53,7 @@ Field number(At<T> at, std::int64_t least = 0,
           [=](model::Settings& settings) { return std::to_string(at(settings)); }};
 }
 
-// One of a few words, in any case, and what each stands for.
+// One of a few case-insensitive words, each with the value that it stands for.
 template <typename T>
 Field word(At<T> at, std::vector<std::pair<std::string_view, T>> words) {
   const auto shown = [=](model::Settings& settings) {
@@ -71,7 +71,7 @@ Field word(At<T> at, std::vector<std::pair<std::string_view, T>> words) {
           shown};
 }
 
-// The settings of a store, which becomes the one that is used.
+// Makes T the store in use, and returns its settings.
 template <typename T>
 T& store_as(model::Settings& settings) {
   T* present = std::get_if<T>(&settings.store);

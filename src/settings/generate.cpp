@@ -85,10 +85,10 @@ void overlay_environment(json::object& tree, const SampleFacts& facts) {
 }
 
 constexpr std::string_view kBootstrapComment =
-    "# This section is used only once, when the first node makes the cluster.\n"
-    "# Afterwards its content is in the dynamic configuration: matriarch edit-config.\n";
+    "# This section is used only once, when the first node creates the cluster.\n"
+    "# After that, change the dynamic configuration with `matriarch edit-config`.\n";
 constexpr std::string_view kEmbeddedComment =
-    "# The consensus of the cluster. Name all nodes among the peers, and give all of them the same secret.\n";
+    "# The embedded Raft store. List all nodes under peers, and give every node the same secret.\n";
 
 std::string comment_for(std::string_view section) {
   if (section == "bootstrap") return std::string(kBootstrapComment);

@@ -40,8 +40,8 @@ std::vector<SeenVersion> seen_versions(const std::vector<model::RecordedEvent>& 
   return versions;
 }
 
-// The store tells what changed, and the author tells a member separately, a moment earlier or later. So the edit is
-// credited to the closest version in time that has its mark.
+// The store reports the change, and the author reports to a member separately, slightly earlier or later. The edit is
+// therefore credited to the version with the same mark that is closest in time.
 void credit_author(const model::RecordedEvent& edit, std::vector<SeenVersion>& versions) {
   const std::string mark = model::text_at(edit.details, "mark");
   const auto distance = [&](const SeenVersion& version) -> std::chrono::microseconds {
@@ -85,13 +85,14 @@ std::vector<std::string> history_directories(const json::object& local, const mo
   const std::string named = model::text_at(model::object_at(local, "matriarch"), "history_dir");
   if (!named.empty()) return {whole_path(named)};
   std::vector<std::string> directories{settings.postgresql.data_dir + ".history"};
-  // Where PGDATA is a mount point, its parent is root's. These are our package's, Debian's and Red Hat's.
+  // If PGDATA is a mount point, root owns its parent. The fallbacks are the home directories of our package, Debian and
+  // Red Hat.
   for (const char* home : {"matriarch", "postgresql", "pgsql"})
     directories.push_back(fmt::format("/var/lib/{}/{}-{}.history", home, settings.scope, settings.name.text));
   return directories;
 }
 
-// A full book drops events of the kind that takes the most room. With three kinds, neither restarts ("found") nor
+// A full book drops events of the kind that uses the most space. With three kinds, neither restarts ("found") nor
 // pauses ("state") displace changes of settings.
 model::RecordedEvent version_record(const model::ConfigKey& key, const model::ConfigKey* before) {
   model::RecordedEvent record;

@@ -1,6 +1,6 @@
-// One row holds all there is to know of a key: what it is for, the field that it fills, how it is checked and applied,
-// its variable, and how it differs from Patroni's. The reader, --validate-config, the environment and the documents
-// take it from here.
+// One row holds everything about a key: its purpose, the field that it fills, how it is validated and applied, its
+// environment variable, and how it differs from Patroni's. The reader, --validate-config, the environment and the
+// manual all use these rows.
 #pragma once
 
 #include <span>
@@ -15,32 +15,32 @@ namespace matriarch::settings {
 enum class Support {
   kSupported,
   kDiffers,   // supported; `note` says what is different from Patroni
-  kNoEffect,  // accepted without effect, and said so: `note` says why nothing is lost
-  kRefused,   // an error that names it: to ignore it would be to do something else than asked
+  kNoEffect,  // accepted with a warning; `note` says why ignoring it is harmless
+  kRefused,   // an error, because ignoring the key would do something other than asked
 };
 
 enum class Apply { kReload, kPostgresRestart, kAgentRestart, kBootstrap, kDynamicOnly };
 
-// How the text of a variable of the environment is read; kNone: there is no variable.
+// How the text of an environment variable is parsed. kNone: the key has no variable.
 enum class Reading { kNone, kText, kInteger, kReal, kBoolean, kList, kMapping, kFormat };
 
 struct Traits {
-  std::string default_text = {};  // where no field tells
+  std::string default_text = {};  // for keys without a field to take it from
   Reading variable = Reading::kNone;
   Check check = {};        // of --validate-config, in Patroni's words
-  bool mandatory = false;  // within its section, if that is there
+  bool mandatory = false;  // if its section is present
   Support support = Support::kSupported;
   std::string_view note = {};
-  std::string_view new_name = {};  // set for an old name, which counts only where this new one is absent
+  std::string_view new_name = {};  // for an old name, which is used only if this new name is absent
 };
 
 // `path` is dotted; "*" stands for any one name, a last "**" for everything below (and for the thing itself).
 struct Key {
   std::string_view path;
-  std::string_view type;  // for people: "string", "host:port", ...
+  std::string_view type;  // for the manual: "string", "host:port", ...
   Apply apply;
-  std::string_view about;  // for people
-  Field field = {};        // none if it depends on other keys: its section's own code reads it
+  std::string_view about;  // for the manual
+  Field field = {};        // none if it depends on other keys; its section's code reads it
   Traits more = {};
 
   std::string_view name() const;  // without the stars
@@ -50,7 +50,7 @@ struct Key {
 std::span<const Key> local_keys();
 std::span<const Key> dynamic_keys();  // also valid below `bootstrap.dcs`
 
-// Fills the fields of all keys that stand directly in this section.
+// Fills the fields of all keys that are directly in this section.
 void fill(Reader& section, std::span<const Key> keys, model::Settings& settings);
 
 }  // namespace matriarch::settings

@@ -29,14 +29,14 @@ constexpr auto kBoolean = Reading::kBoolean;
 constexpr auto kList = Reading::kList;
 constexpr auto kMapping = Reading::kMapping;
 
-constexpr std::string_view kThreads = "the threads are few and fixed; nothing waits for a free one";
-constexpr std::string_view kIsDynamic = "belongs to the dynamic configuration: bootstrap.dcs, or edit-config";
+constexpr std::string_view kThreads = "Matriarch uses a small, fixed number of threads, and no request waits for one";
+constexpr std::string_view kIsDynamic = "set it in the dynamic configuration, with edit-config or under bootstrap.dcs";
 constexpr std::string_view kNotYet = "not supported yet";
-constexpr std::string_view kNotRun = "this program is never run: postgres is started, stopped and asked directly";
-constexpr std::string_view kCallbacks = "one after another; the next one ends it only after twice loop_wait, at least 10 s";
-constexpr std::string_view kOwnTimes = "the embedded store has its own times: embedded.election_timeout, embedded.heartbeat";
-constexpr std::string_view kTextIsRead = "the text \"false\" is false";
-constexpr std::string_view kFractions = "fractions where no Python Patroni takes part";
+constexpr std::string_view kNotRun = "Matriarch never runs this program; it starts, stops and queries postgres directly";
+constexpr std::string_view kCallbacks = "callbacks run one at a time; a new callback terminates the running one only after 2 * loop_wait, and at least 10 s";
+constexpr std::string_view kOwnTimes = "the embedded store uses embedded.election_timeout and embedded.heartbeat instead";
+constexpr std::string_view kTextIsRead = "the string \"false\" is read as false";
+constexpr std::string_view kFractions = "fractional seconds are allowed if no member runs Patroni";
 
 #define EMBEDDED(name) +[](model::Settings& settings) -> auto& { return store_as<model::EmbeddedStoreSettings>(settings).name; }
 #define KUBERNETES(name) +[](model::Settings& settings) -> auto& { return store_as<model::KubernetesSettings>(settings).name; }
@@ -47,12 +47,12 @@ constexpr std::string_view kFractions = "fractions where no Python Patroni takes
 void add_general(Keys& keys) {
   keys.insert(keys.end(), {
     {"name", "string", S, "name of this member: ASCII, at most 63 characters", {}, {.variable = kText, .check = is_member_name(), .mandatory = true}},
-    {"scope", "string", S, "name of the cluster", {}, {.variable = kText, .check = is_string(), .mandatory = true}},
-    {"site", "string", S, "the data centre or zone of this node", text(AT(site)), {.variable = kText, .check = is_string()}},
-    {"namespace", "string", S, "what the keys in the store begin with", text(AT(name_space)), {.variable = kText}},
-    {"next_store", "section name", R, "during `store move`: the second section of a store, to which the cluster moves", {}, {.variable = kText, .check = is_string()}},
-    {"thread_pool_size", "integer", S, "threads of the agent", {}, {.variable = kInteger, .check = strict_integer(5, kMostInt), .support = kNoEffect, .note = kThreads}},
-    {"thread_stack_size", "size", S, "memory of each thread", {}, {.variable = kText, .check = is_stack_size(), .support = kNoEffect, .note = kThreads}},
+    {"scope", "string", S, "name of the cluster; the same on all members", {}, {.variable = kText, .check = is_string(), .mandatory = true}},
+    {"site", "string", S, "data centre or availability zone of this node", text(AT(site)), {.variable = kText, .check = is_string()}},
+    {"namespace", "string", S, "prefix of the cluster's keys in the store", text(AT(name_space)), {.variable = kText}},
+    {"next_store", "section name", R, "during `store move`: the section of the store that the cluster moves to", {}, {.variable = kText, .check = is_string()}},
+    {"thread_pool_size", "integer", S, "number of threads of the agent", {}, {.variable = kInteger, .check = strict_integer(5, kMostInt), .support = kNoEffect, .note = kThreads}},
+    {"thread_stack_size", "size", S, "stack size of each thread", {}, {.variable = kText, .check = is_stack_size(), .support = kNoEffect, .note = kThreads}},
     {"ttl", "seconds", D, "see the dynamic configuration", {}, {.support = kNoEffect, .note = kIsDynamic}},
     {"loop_wait", "seconds", D, "see the dynamic configuration", {}, {.support = kNoEffect, .note = kIsDynamic}},
     {"retry_timeout", "seconds", D, "see the dynamic configuration", {}, {.support = kNoEffect, .note = kIsDynamic}},
@@ -62,64 +62,64 @@ void add_general(Keys& keys) {
 
 void add_log(Keys& keys) {
   keys.insert(keys.end(), {
-    {"log.type", "plain or json", R, "how lines are written", word(AT(log.json), {{"plain", false}, {"json", true}}), {.variable = kText, .check = one_of({"plain", "json"})}},
-    {"log.level", "level", R, "the least severe lines that are written: DEBUG, INFO, WARNING, ERROR or CRITICAL", text(AT(log.level)),
+    {"log.type", "plain or json", R, "log output format", word(AT(log.json), {{"plain", false}, {"json", true}}), {.variable = kText, .check = one_of({"plain", "json"})}},
+    {"log.level", "level", R, "minimum severity to log: DEBUG, INFO, WARNING, ERROR or CRITICAL", text(AT(log.level)),
      {.variable = kText, .check = one_of({"DEBUG", "INFO", "WARN", "WARNING", "ERROR", "FATAL", "CRITICAL"})}},
-    {"log.traceback_level", "DEBUG or ERROR", R, "when details of an error are written", word(AT(log.details_only_at_debug), {{"error", false}, {"debug", true}}),
-     {.variable = kText, .check = one_of({"debug", "error"}, true), .support = kDiffers, .note = "changes nothing: there are no tracebacks"}},
-    {"log.format.**", "string or list", R, "what stands in a line, with the names of Python's logging; a list names the fields of JSON lines. A field that no record has stays as it is, with a warning", {},
-     {.default_text = model::LogSettings().format, .variable = Reading::kFormat, .check = is_log_format(), .support = kDiffers, .note = "names of modules, files and threads are all 'matriarch'"}},
-    {"log.dateformat", "strftime", R, "how the time of a line is written", text(AT(log.dateformat)), {.variable = kText, .check = is_string()}},
-    {"log.dir", "path", R, "a directory for log files; without it lines go to stderr", path(AT(log.dir)),
-     {.variable = kText, .check = is_string(), .support = kDiffers, .note = "the embedded store writes matriarch-store.log there"}},
-    {"log.static_fields.*", "scalar", R, "further fields of each JSON line", mapping(AT(log.static_fields)), {.variable = kMapping, .check = is_mapping()}},
-    {"log.loggers.*", "level", R, "levels of single modules", {}, {.variable = kMapping, .check = is_mapping(), .support = kNoEffect, .note = "they are Python's; log.level holds for everything"}},
-    {"log.max_queue_size", "integer", S, "lines that may wait to be written", number(AT(log.max_queue_size), 0, kMostInt),
-     {.variable = kInteger, .check = is_integer(), .support = kDiffers, .note = "64 to 65536, never unbounded; the oldest line is dropped"}},
-    {"log.file_num", "integer", R, "how many full log files are kept", number(AT(log.file_num)), {.variable = kInteger, .check = is_integer()}},
-    {"log.file_size", "bytes", R, "when a log file is full", number(AT(log.file_size)), {.variable = kInteger, .check = is_integer()}},
+    {"log.traceback_level", "DEBUG or ERROR", R, "log level at which Patroni writes tracebacks; accepted for compatibility", word(AT(log.details_only_at_debug), {{"error", false}, {"debug", true}}),
+     {.variable = kText, .check = one_of({"debug", "error"}, true), .support = kDiffers, .note = "has no effect, because Matriarch writes no tracebacks"}},
+    {"log.format.**", "string or list", R, "format of a log line, in the syntax of Python's logging module; for JSON, a list of fields. An unknown field is written literally, with a warning", {},
+     {.default_text = model::LogSettings().format, .variable = Reading::kFormat, .check = is_log_format(), .support = kDiffers, .note = "the module, file and thread names are always 'matriarch'"}},
+    {"log.dateformat", "strftime", R, "format of the timestamp in a log line", text(AT(log.dateformat)), {.variable = kText, .check = is_string()}},
+    {"log.dir", "path", R, "directory for Matriarch's log files; if not set, the log goes to stderr", path(AT(log.dir)),
+     {.variable = kText, .check = is_string(), .support = kDiffers, .note = "the embedded store writes its own file, matriarch-store.log, in this directory"}},
+    {"log.static_fields.*", "scalar", R, "extra fields to add to each JSON log line", mapping(AT(log.static_fields)), {.variable = kMapping, .check = is_mapping()}},
+    {"log.loggers.*", "level", R, "log levels of individual modules", {}, {.variable = kMapping, .check = is_mapping(), .support = kNoEffect, .note = "these loggers are Python's; log.level applies to everything"}},
+    {"log.max_queue_size", "integer", S, "maximum number of log lines queued for writing", number(AT(log.max_queue_size), 0, kMostInt),
+     {.variable = kInteger, .check = is_integer(), .support = kDiffers, .note = "limited to between 64 and 65536, and never unbounded; when the queue is full, the oldest line is dropped"}},
+    {"log.file_num", "integer", R, "number of rotated log files to keep", number(AT(log.file_num)), {.variable = kInteger, .check = is_integer()}},
+    {"log.file_size", "bytes", R, "size at which a log file is rotated", number(AT(log.file_size)), {.variable = kInteger, .check = is_integer()}},
     {"log.mode", "octal integer", R, "permissions of log files", {}, {.variable = kInteger, .check = strict_integer(0, 0777)}},
-    {"log.deduplicate_heartbeat_logs", "boolean", R, "\"no action. ...\" is written once, when it becomes true, and not each loop_wait", {},
-     {.default_text = "true", .variable = kBoolean, .check = is_boolean(), .support = kDiffers, .note = "true by default: a line is written when something changes"}},
+    {"log.deduplicate_heartbeat_logs", "boolean", R, "log \"no action. ...\" only when the state changes, instead of every loop_wait", {},
+     {.default_text = "true", .variable = kBoolean, .check = is_boolean(), .support = kDiffers, .note = "true by default"}},
   });
 }
 
 void add_ctl(Keys& keys) {
   keys.insert(keys.end(), {
-    {"ctl.insecure", "boolean", R, "commands accept any certificate of the REST API", flag(AT(ctl.insecure)), {.variable = kBoolean, .check = is_boolean()}},
-    {"ctl.cacert", "path", R, "who signed the certificates of the REST API", path(AT(ctl.cacert)), {.default_text = "restapi.cafile", .variable = kText, .check = is_string()}},
-    {"ctl.certfile", "path", R, "certificate to call the REST API with", path(AT(ctl.certfile)), {.variable = kText, .check = is_string()}},
-    {"ctl.keyfile", "path", R, "its key", path(AT(ctl.keyfile)), {.variable = kText, .check = is_string()}},
-    {"ctl.keyfile_password", "string", R, "password of that key", secret(AT(ctl.keyfile_password)), {.variable = kText, .check = is_string()}},
-    {"ctl.authentication.username", "string", R, "login at the REST API", {}, {.default_text = "restapi.authentication.username", .variable = kText}},
-    {"ctl.authentication.password", "string", R, "its password", {}, {.default_text = "restapi.authentication.password", .variable = kText}},
+    {"ctl.insecure", "boolean", R, "do not verify the REST API's certificate in commands", flag(AT(ctl.insecure)), {.variable = kBoolean, .check = is_boolean()}},
+    {"ctl.cacert", "path", R, "CA certificate that commands use to verify the REST API", path(AT(ctl.cacert)), {.default_text = "restapi.cafile", .variable = kText, .check = is_string()}},
+    {"ctl.certfile", "path", R, "client certificate for requests to the REST API", path(AT(ctl.certfile)), {.variable = kText, .check = is_string()}},
+    {"ctl.keyfile", "path", R, "private key of the client certificate", path(AT(ctl.keyfile)), {.variable = kText, .check = is_string()}},
+    {"ctl.keyfile_password", "string", R, "passphrase of the private key", secret(AT(ctl.keyfile_password)), {.variable = kText, .check = is_string()}},
+    {"ctl.authentication.username", "string", R, "user name that commands send to the REST API", {}, {.default_text = "restapi.authentication.username", .variable = kText}},
+    {"ctl.authentication.password", "string", R, "password of that user", {}, {.default_text = "restapi.authentication.password", .variable = kText}},
   });
 }
 
 void add_restapi(Keys& keys) {
   keys.insert(keys.end(), {
-    {"restapi.listen", "host:port", R, "where the REST API listens", {}, {.variable = kText, .check = address_to_listen(), .mandatory = true}},
-    {"restapi.connect_address", "host:port", R, "where the other members reach it", {}, {.default_text = "restapi.listen", .variable = kText, .check = address_to_connect(), .mandatory = true}},
-    {"restapi.thread_pool_size", "integer", S, "threads of the REST API", {}, {.variable = kInteger, .check = strict_integer(5, kMostInt), .support = kNoEffect, .note = kThreads}},
-    {"restapi.authentication.username", "string", R, "login that requests need which change something", {}, {.variable = kText, .check = is_string(), .mandatory = true}},
-    {"restapi.authentication.password", "string", R, "its password", {}, {.variable = kText, .check = is_string(), .mandatory = true}},
-    {"restapi.authentication.second_password", "string", R, "accepted too, and never sent: lets the password change node by node", {}, {.check = is_string()}},
-    {"restapi.certfile", "path", R, "certificate; with it the API speaks TLS", path(AT(restapi.tls.certfile)), {.variable = kText, .check = is_string()}},
-    {"restapi.keyfile", "path", R, "its key, where that is a file of its own", path(AT(restapi.tls.keyfile)), {.variable = kText, .check = is_string()}},
-    {"restapi.keyfile_password", "string", R, "password of that key", secret(AT(restapi.tls.keyfile_password)), {.variable = kText, .check = is_string()}},
-    {"restapi.cafile", "path", R, "who signed the certificates of clients", path(AT(restapi.tls.cafile)), {.variable = kText, .check = is_string()}},
-    {"restapi.ciphers", "string", R, "ciphers, as OpenSSL lists them", text(AT(restapi.tls.ciphers)), {.variable = kText, .check = is_string()}},
-    {"restapi.verify_client", "none, optional or required", R, "whether clients need a certificate: never, to change something, or always",
+    {"restapi.listen", "host:port", R, "address and port that the REST API listens on", {}, {.variable = kText, .check = address_to_listen(), .mandatory = true}},
+    {"restapi.connect_address", "host:port", R, "address at which other members reach this node's REST API", {}, {.default_text = "restapi.listen", .variable = kText, .check = address_to_connect(), .mandatory = true}},
+    {"restapi.thread_pool_size", "integer", S, "number of threads of the REST API", {}, {.variable = kInteger, .check = strict_integer(5, kMostInt), .support = kNoEffect, .note = kThreads}},
+    {"restapi.authentication.username", "string", R, "user name required for requests that make changes (HTTP basic authentication)", {}, {.variable = kText, .check = is_string(), .mandatory = true}},
+    {"restapi.authentication.password", "string", R, "password of that user", {}, {.variable = kText, .check = is_string(), .mandatory = true}},
+    {"restapi.authentication.second_password", "string", R, "a second password that is accepted but never sent, so that you can rotate the password one node at a time", {}, {.check = is_string()}},
+    {"restapi.certfile", "path", R, "server certificate; enables TLS for the REST API", path(AT(restapi.tls.certfile)), {.variable = kText, .check = is_string()}},
+    {"restapi.keyfile", "path", R, "private key, if it is not in the certificate file", path(AT(restapi.tls.keyfile)), {.variable = kText, .check = is_string()}},
+    {"restapi.keyfile_password", "string", R, "passphrase of the private key", secret(AT(restapi.tls.keyfile_password)), {.variable = kText, .check = is_string()}},
+    {"restapi.cafile", "path", R, "CA certificate used to verify client certificates", path(AT(restapi.tls.cafile)), {.variable = kText, .check = is_string()}},
+    {"restapi.ciphers", "string", R, "allowed TLS ciphers, as an OpenSSL cipher list", text(AT(restapi.tls.ciphers)), {.variable = kText, .check = is_string()}},
+    {"restapi.verify_client", "none, optional or required", R, "when clients need a certificate: never (none), for requests that make changes (optional), or always (required)",
      word(AT(restapi.verify_client), {{"none", model::VerifyClient::kNone}, {"optional", model::VerifyClient::kOptional}, {"required", model::VerifyClient::kRequired}}),
-     {.variable = kText, .check = one_of({"none", "optional", "required"}), .support = kDiffers, .note = "an unknown word is an error, not none"}},
-    {"restapi.allowlist", "list of hosts", R, "who may change something: addresses, networks, names", {},
-     {.variable = kList, .check = is_non_empty_list_of_strings(), .support = kDiffers, .note = "a comma list is understood; anything else than a list is an error"}},
-    {"restapi.allowlist_include_members", "boolean", R, "the members may, too", flag(AT(restapi.allowlist_include_members)), {.variable = kBoolean, .check = is_boolean()}},
-    {"restapi.http_extra_headers.*", "string", R, "further headers of each answer", mapping(AT(restapi.http_extra_headers)), {.variable = kMapping, .check = is_mapping()}},
-    {"restapi.https_extra_headers.*", "string", R, "further headers where TLS is spoken", mapping(AT(restapi.https_extra_headers)), {.variable = kMapping, .check = is_mapping()}},
-    {"restapi.request_queue_size", "integer", S, "connections that may wait", {},
-     {.variable = kInteger, .check = strict_integer(0, 4096), .support = kNoEffect, .note = "the queue is as long as the system allows"}},
-    {"restapi.server_tokens", "original, minimal or productonly", R, "how much the Server header tells",
+     {.variable = kText, .check = one_of({"none", "optional", "required"}), .support = kDiffers, .note = "an unknown value is an error, instead of meaning none"}},
+    {"restapi.allowlist", "list of hosts", R, "addresses, networks and host names that may send requests that make changes", {},
+     {.variable = kList, .check = is_non_empty_list_of_strings(), .support = kDiffers, .note = "a comma-separated string is also accepted; any other value that is not a list is an error"}},
+    {"restapi.allowlist_include_members", "boolean", R, "add the cluster's members to the allowlist", flag(AT(restapi.allowlist_include_members)), {.variable = kBoolean, .check = is_boolean()}},
+    {"restapi.http_extra_headers.*", "string", R, "extra headers to add to each response", mapping(AT(restapi.http_extra_headers)), {.variable = kMapping, .check = is_mapping()}},
+    {"restapi.https_extra_headers.*", "string", R, "extra headers to add to each response when TLS is enabled", mapping(AT(restapi.https_extra_headers)), {.variable = kMapping, .check = is_mapping()}},
+    {"restapi.request_queue_size", "integer", S, "maximum number of pending connections", {},
+     {.variable = kInteger, .check = strict_integer(0, 4096), .support = kNoEffect, .note = "the listen queue always has the system's maximum length"}},
+    {"restapi.server_tokens", "original, minimal or productonly", R, "how much detail the Server header reveals",
      word(AT(restapi.server_tokens), {{"original", std::string("original")}, {"minimal", std::string("minimal")}, {"productonly", std::string("productonly")}}),
      {.variable = kText, .check = one_of({"minimal", "productonly", "original"}, true)}},
   });
@@ -127,36 +127,36 @@ void add_restapi(Keys& keys) {
 
 void add_bootstrap(Keys& keys) {
   keys.insert(keys.end(), {
-    {"bootstrap.dcs.**", "mapping", B, "the dynamic configuration that a new cluster begins with", {}, {.check = is_mapping(), .mandatory = true}},
-    {"bootstrap.initdb.**", "options", B, "options of initdb", {}, {.check = is_non_empty_list_of_options()}},
-    {"bootstrap.method", "string", B, "initdb, or the name of a section below bootstrap with a command that makes the data directory", {},
-     {.default_text = model::BootstrapSettings().method, .check = is_string(), .support = kDiffers, .note = "a method without a command is an error, not initdb"}},
-    {"bootstrap.pg_hba", "list of lines", B, "lines for pg_hba.conf, where postgresql.pg_hba says nothing"},
-    {"bootstrap.post_bootstrap", "command", B, "run once on the new primary, with a connection string as its argument"},
+    {"bootstrap.dcs.**", "mapping", B, "initial dynamic configuration of a new cluster", {}, {.check = is_mapping(), .mandatory = true}},
+    {"bootstrap.initdb.**", "options", B, "options passed to initdb", {}, {.check = is_non_empty_list_of_options()}},
+    {"bootstrap.method", "string", B, "how to create the first data directory: initdb, or the name of a section under bootstrap that has a command", {},
+     {.default_text = model::BootstrapSettings().method, .check = is_string(), .support = kDiffers, .note = "a method without a command is an error, instead of falling back to initdb"}},
+    {"bootstrap.pg_hba", "list of lines", B, "entries for pg_hba.conf, used if postgresql.pg_hba is not set"},
+    {"bootstrap.post_bootstrap", "command", B, "command to run once on the new primary, with a connection string as its argument"},
     {"bootstrap.post_init", "command", B, "old name of post_bootstrap"},
-    {"bootstrap.users.**", "mapping", B, "roles to create", {}, {.support = kNoEffect, .note = "gone since Patroni 4: create roles in post_bootstrap"}},
+    {"bootstrap.users.**", "mapping", B, "roles to create", {}, {.support = kNoEffect, .note = "removed in Patroni 4; create roles in post_bootstrap instead"}},
   });
 }
 
 void add_embedded(Keys& keys) {
   keys.insert(keys.end(), {
-    {"embedded.peers", "list or comma list of host:port", S, "where a new node finds the others (port 7400); [] for a cluster of one", {}, {.variable = kList}},
-    {"embedded.peers_file", "path", S, "more peers, one a line; this node adds those that it lets in", path(EMBEDDED(peers_file))},
-    {"embedded.advertise", "host:port", S, "this node's address for the others", {}, {.default_text = "host of restapi.connect_address, port 7400", .variable = kText}},
-    {"embedded.listen", "host:port", S, "where the store listens for the others", {}, {.default_text = "embedded.advertise", .variable = kText}},
-    {"embedded.client_listen", "host:port", S, "the store's API for clients, as etcd v3 has it; beyond loopback only with certificates", {}, {.default_text = "127.0.0.1:7401", .variable = kText}},
-    {"embedded.client_username", "string", S, "login there for everybody but root and the service's user; a Patroni node on this store has it as etcd3.username", text(EMBEDDED(client_username)), {.variable = kText}},
-    {"embedded.client_password", "string", S, "its password", text(EMBEDDED(client_password)), {.variable = kText}},
-    {"embedded.secret", "string", R, "the same on all nodes, to authenticate and encrypt between them; needed with peers, unless there are certificates", text(EMBEDDED(secret)), {.variable = kText}},
-    {"embedded.second_secret", "string", R, "accepted and tried too: lets the secret change node by node", {}, {.check = is_string()}},
-    {"embedded.certfile", "path", S, "certificate, instead of the secret", path(EMBEDDED(tls.certfile)), {.variable = kText}},
-    {"embedded.keyfile", "path", S, "its key, where that is a file of its own", path(EMBEDDED(tls.keyfile)), {.variable = kText}},
-    {"embedded.keyfile_password", "string", S, "password of that key", secret(EMBEDDED(tls.keyfile_password)), {.variable = kText}},
-    {"embedded.cafile", "path", S, "who signed the certificates of the others", path(EMBEDDED(tls.cafile)), {.variable = kText}},
-    {"embedded.data_dir", "path", S, "the store's data; better not on the disk of pg_wal", {}, {.default_text = "<postgresql.data_dir>.consensus", .variable = kText}},
-    {"embedded.two_voters_without_witness", "boolean", S, "allows two voters without a third: the loss of either stops the cluster", flag(EMBEDDED(two_voters_without_witness)), {.variable = kBoolean}},
-    {"embedded.election_timeout", "time", S, "for a ttl of 1 s; a longer one raises it, up to 600ms", duration(EMBEDDED(election_timeout), 50ms, 10s), {.variable = kText}},
-    {"embedded.heartbeat", "time", S, "at most a third of election_timeout; a longer ttl raises it, up to 400ms", duration(EMBEDDED(heartbeat), 10ms, 3s), {.variable = kText}},
+    {"embedded.peers", "list or comma-separated host:port", S, "store addresses (port 7400) through which a new node finds the cluster; [] for a single-node cluster", {}, {.variable = kList}},
+    {"embedded.peers_file", "path", S, "file with additional peers, one per line; this node appends the nodes that it admits", path(EMBEDDED(peers_file))},
+    {"embedded.advertise", "host:port", S, "address at which other nodes reach this node's store", {}, {.default_text = "host of restapi.connect_address, port 7400", .variable = kText}},
+    {"embedded.listen", "host:port", S, "address that the store listens on for other nodes", {}, {.default_text = "embedded.advertise", .variable = kText}},
+    {"embedded.client_listen", "host:port", S, "address of the store's etcd v3 client API; any address other than loopback requires certificates", {}, {.default_text = "127.0.0.1:7401", .variable = kText}},
+    {"embedded.client_username", "string", S, "user name that the client API requires from everyone except root and the service's user; a Patroni node on this store sets it as etcd3.username", text(EMBEDDED(client_username)), {.variable = kText}},
+    {"embedded.client_password", "string", S, "password of that user", text(EMBEDDED(client_password)), {.variable = kText}},
+    {"embedded.secret", "string", R, "shared secret that authenticates and encrypts traffic between nodes; required with peers, unless certificates are used", text(EMBEDDED(secret)), {.variable = kText}},
+    {"embedded.second_secret", "string", R, "a second secret that is also accepted and tried, so that you can rotate the secret one node at a time", {}, {.check = is_string()}},
+    {"embedded.certfile", "path", S, "certificate for TLS between nodes, as an alternative to the secret", path(EMBEDDED(tls.certfile)), {.variable = kText}},
+    {"embedded.keyfile", "path", S, "private key, if it is not in the certificate file", path(EMBEDDED(tls.keyfile)), {.variable = kText}},
+    {"embedded.keyfile_password", "string", S, "passphrase of the private key", secret(EMBEDDED(tls.keyfile_password)), {.variable = kText}},
+    {"embedded.cafile", "path", S, "CA certificate used to verify other nodes", path(EMBEDDED(tls.cafile)), {.variable = kText}},
+    {"embedded.data_dir", "path", S, "consensus directory, which holds the store's data; preferably not on the same disk as pg_wal", {}, {.default_text = "<postgresql.data_dir>.consensus", .variable = kText}},
+    {"embedded.two_voters_without_witness", "boolean", S, "allow exactly two voting members; the loss of either then stops the cluster", flag(EMBEDDED(two_voters_without_witness)), {.variable = kBoolean}},
+    {"embedded.election_timeout", "time", S, "Raft election timeout for a ttl of 1 s; a longer ttl raises it, up to 600ms", duration(EMBEDDED(election_timeout), 50ms, 10s), {.variable = kText}},
+    {"embedded.heartbeat", "time", S, "Raft heartbeat interval, at most a third of election_timeout; a longer ttl raises it, up to 400ms", duration(EMBEDDED(heartbeat), 10ms, 3s), {.variable = kText}},
   });
 }
 
@@ -170,43 +170,43 @@ void add_etcd(Keys& keys, std::string_view section) {
   const auto add = [&](std::string_view name, std::string_view type, std::string_view about, Field field = {}, Traits more = {}, Apply apply = S) {
     keys.push_back({lasting(fmt::format("{}.{}", section, name)), type, apply, about, std::move(field), std::move(more)});
   };
-  add("host", "host:port", "one endpoint", {}, {.check = address_to_reach()});
-  add("hosts", "list or comma list of host:port", "the endpoints", {}, {.check = list_of(address_to_reach(), true)});
-  add("srv", "domain", "where SRV records name them", {}, {.check = is_string()});
-  add("discovery_srv", "domain", "another name of srv");
-  add("srv_domain", "domain", "another name of srv");
-  add("srv_suffix", "string", "suffix of the SRV records", text(ETCD(srv_suffix)), {.check = is_string()});
-  add("url", "url", "the endpoint as a URL", {}, {.check = is_string()});
-  add("proxy", "url", "a proxy of etcd, as a URL", {}, {.check = is_string()});
-  add("protocol", "http or https", "how the endpoints are spoken to", word(ETCD(https), {{"http", false}, {"https", true}}), {.check = is_string()});
-  add("username", "string", "login", text(ETCD(username)), {.check = is_string()}, R);
-  add("password", "string", "its password", secret(ETCD(password)), {.check = is_string()}, R);
-  add("cacert", "path", "who signed the certificates of etcd", path(ETCD(tls.cafile)), {.check = is_string()});
-  add("cert", "path", "certificate to call etcd with", path(ETCD(tls.certfile)), {.check = is_string()});
-  add("key", "path", "its key", path(ETCD(tls.keyfile)), {.check = is_string()});
-  add("port", "integer", "port of endpoints that name none", {}, {.default_text = "2379"});
-  add("use_proxies", "boolean", "the endpoints are proxies: their list of members is not followed", flag(ETCD(use_proxies)));
+  add("host", "host:port", "address of one etcd endpoint", {}, {.check = address_to_reach()});
+  add("hosts", "list or comma-separated host:port", "addresses of the etcd endpoints", {}, {.check = list_of(address_to_reach(), true)});
+  add("srv", "domain", "domain whose DNS SRV records list the endpoints", {}, {.check = is_string()});
+  add("discovery_srv", "domain", "alias of srv");
+  add("srv_domain", "domain", "alias of srv");
+  add("srv_suffix", "string", "suffix of the SRV record's name", text(ETCD(srv_suffix)), {.check = is_string()});
+  add("url", "url", "URL of one etcd endpoint", {}, {.check = is_string()});
+  add("proxy", "url", "URL of an etcd proxy", {}, {.check = is_string()});
+  add("protocol", "http or https", "protocol used to connect to etcd", word(ETCD(https), {{"http", false}, {"https", true}}), {.check = is_string()});
+  add("username", "string", "user name for etcd authentication", text(ETCD(username)), {.check = is_string()}, R);
+  add("password", "string", "password of that user", secret(ETCD(password)), {.check = is_string()}, R);
+  add("cacert", "path", "CA certificate used to verify etcd", path(ETCD(tls.cafile)), {.check = is_string()});
+  add("cert", "path", "client certificate for etcd", path(ETCD(tls.certfile)), {.check = is_string()});
+  add("key", "path", "private key of the client certificate", path(ETCD(tls.keyfile)), {.check = is_string()});
+  add("port", "integer", "port for endpoints that are listed without one", {}, {.default_text = "2379"});
+  add("use_proxies", "boolean", "treat the endpoints as proxies, and do not discover other etcd members through them", flag(ETCD(use_proxies)));
 }
 
 void add_consul(Keys& keys) {
   keys.insert(keys.end(), {
-    {"consul.host", "host:port", S, "Consul's agent, which is mostly on the same host", {}, {.default_text = "127.0.0.1:8500", .check = address_to_reach()}},
-    {"consul.url", "url", S, "the agent as a URL, instead of host, port and scheme", {}, {.check = is_string()}},
-    {"consul.port", "integer", S, "port of a host that names none", {}, {.default_text = "8500"}},
-    {"consul.scheme", "http or https", S, "how the agent is spoken to", word(CONSUL(https), {{"http", false}, {"https", true}}), {.check = is_string(), .support = kDiffers, .note = "its variable counts, too"}},
-    {"consul.token", "string", R, "token of the access control list", secret(CONSUL(token)), {.check = is_string()}},
-    {"consul.verify", "boolean", S, "the agent's certificate is checked", flag(CONSUL(verify))},
-    {"consul.cacert", "path", S, "who signed it", path(CONSUL(tls.cafile)), {.check = is_string()}},
-    {"consul.cert", "path", S, "certificate to call the agent with", path(CONSUL(tls.certfile)), {.check = is_string()}},
-    {"consul.key", "path", S, "its key", path(CONSUL(tls.keyfile)), {.check = is_string()}},
-    {"consul.dc", "string", S, "the datacenter that has the cluster", text(CONSUL(datacenter)), {.default_text = "the agent's", .check = is_string()}},
-    {"consul.consistency", "default, consistent or stale", S, "how fresh what is read must be", {},
-     {.default_text = "default", .check = one_of({"default", "consistent", "stale"}), .support = kNoEffect, .note = "whatever decides something is read consistently"}},
-    {"consul.checks", "list of strings", S, "health checks of Consul that end the session of this node", texts(CONSUL(checks))},
-    {"consul.register_service", "boolean", R, "the members are in Consul's catalogue, and so in its DNS: primary.SCOPE.service.consul", flag(CONSUL(register_service))},
-    {"consul.service_tags", "list of strings", R, "more tags of that service", texts(CONSUL(service_tags))},
-    {"consul.service_check_interval", "time", S, "how often Consul asks the REST API for the member's role", text(CONSUL(service_check_interval))},
-    {"consul.service_check_tls_server_name", "string", S, "the name in the certificate of the REST API", text(CONSUL(service_check_tls_server_name))},
+    {"consul.host", "host:port", S, "address of the Consul agent, usually on the same host", {}, {.default_text = "127.0.0.1:8500", .check = address_to_reach()}},
+    {"consul.url", "url", S, "URL of the Consul agent, instead of host, port and scheme", {}, {.check = is_string()}},
+    {"consul.port", "integer", S, "port to use if host has none", {}, {.default_text = "8500"}},
+    {"consul.scheme", "http or https", S, "protocol used to connect to the Consul agent", word(CONSUL(https), {{"http", false}, {"https", true}}), {.check = is_string(), .support = kDiffers, .note = "can also be set with an environment variable"}},
+    {"consul.token", "string", R, "Consul ACL token", secret(CONSUL(token)), {.check = is_string()}},
+    {"consul.verify", "boolean", S, "verify the Consul agent's certificate", flag(CONSUL(verify))},
+    {"consul.cacert", "path", S, "CA certificate used to verify the Consul agent", path(CONSUL(tls.cafile)), {.check = is_string()}},
+    {"consul.cert", "path", S, "client certificate for the Consul agent", path(CONSUL(tls.certfile)), {.check = is_string()}},
+    {"consul.key", "path", S, "private key of the client certificate", path(CONSUL(tls.keyfile)), {.check = is_string()}},
+    {"consul.dc", "string", S, "Consul datacenter that holds the cluster's keys", text(CONSUL(datacenter)), {.default_text = "the agent's", .check = is_string()}},
+    {"consul.consistency", "default, consistent or stale", S, "consistency mode for reads", {},
+     {.default_text = "default", .check = one_of({"default", "consistent", "stale"}), .support = kNoEffect, .note = "every read that a decision depends on is consistent"}},
+    {"consul.checks", "list of strings", S, "Consul health checks whose failure invalidates this node's session", texts(CONSUL(checks))},
+    {"consul.register_service", "boolean", R, "register the members in Consul's catalog, and therefore in its DNS: primary.SCOPE.service.consul", flag(CONSUL(register_service))},
+    {"consul.service_tags", "list of strings", R, "additional tags for the registered service", texts(CONSUL(service_tags))},
+    {"consul.service_check_interval", "time", S, "how often Consul checks the member's role through the REST API", text(CONSUL(service_check_interval))},
+    {"consul.service_check_tls_server_name", "string", S, "server name that Consul expects in the REST API's certificate", text(CONSUL(service_check_tls_server_name))},
   });
 }
 
@@ -225,41 +225,41 @@ void add_zookeeper(Keys& keys, std::string_view section) {
     keys.push_back({lasting(fmt::format("{}.{}", section, name)), type, S, about, std::move(field), std::move(more)});
   };
   if (section == "exhibitor") {
-    add("hosts", "list of hosts", "hosts with an Exhibitor, which tells where the servers of ZooKeeper are", {}, {.check = is_non_empty_list_of_strings(), .mandatory = true});
-    add("port", "integer", "its port", {}, {.check = strict_integer(1, 65535), .mandatory = true});
-    add("poll_interval", "seconds", "how often it is asked", whole_seconds(ZOOKEEPER(poll_interval), 1), {.check = strict_integer(1, kMostInt)});
+    add("hosts", "list of hosts", "Exhibitor hosts, which provide the list of ZooKeeper servers", {}, {.check = is_non_empty_list_of_strings(), .mandatory = true});
+    add("port", "integer", "port of Exhibitor", {}, {.check = strict_integer(1, 65535), .mandatory = true});
+    add("poll_interval", "seconds", "how often to poll Exhibitor", whole_seconds(ZOOKEEPER(poll_interval), 1), {.check = strict_integer(1, kMostInt)});
   } else {
-    add("hosts", "list or comma list of host:port", "the servers; a path behind them is the node that all keys are below: a:2181,b:2181/apps", {}, {.check = zookeeper_hosts_check(), .mandatory = true});
+    add("hosts", "list or comma-separated host:port", "ZooKeeper servers, optionally followed by a chroot path: a:2181,b:2181/apps", {}, {.check = zookeeper_hosts_check(), .mandatory = true});
   }
-  add("use_ssl", "boolean", "the servers are spoken to with TLS", flag(ZOOKEEPER(use_ssl)), {.check = is_boolean(), .support = kDiffers, .note = kTextIsRead});
-  add("verify", "boolean", "their certificates are checked", flag(ZOOKEEPER(verify)), {.check = is_boolean(), .support = kDiffers, .note = "the host's name is checked, too"});
-  add("cacert", "path", "who signed them", path(ZOOKEEPER(tls.cafile)), {.check = is_string()});
-  add("cert", "path", "certificate to call the servers with", path(ZOOKEEPER(tls.certfile)), {.check = is_string()});
-  add("key", "path", "its key", path(ZOOKEEPER(tls.keyfile)), {.check = is_string()});
-  add("key_password", "string", "password of that key", secret(ZOOKEEPER(tls.keyfile_password)), {.check = is_string()});
-  add("set_acls.*", "list of permissions", "who may do what with the nodes that are created: [SCHEME:]CREDENTIAL, the scheme is x509 if none is named; CREATE, READ, WRITE, DELETE, ADMIN or ALL", {},
-      {.default_text = "everybody everything", .check = is_mapping()});
-  add("auth_data.*", "string", "credentials to log in with, by scheme: USER:PASSWORD for digest or sasl", mapping(ZOOKEEPER(logins)), {.check = is_mapping()});
+  add("use_ssl", "boolean", "connect to ZooKeeper with TLS", flag(ZOOKEEPER(use_ssl)), {.check = is_boolean(), .support = kDiffers, .note = kTextIsRead});
+  add("verify", "boolean", "verify the ZooKeeper servers' certificates", flag(ZOOKEEPER(verify)), {.check = is_boolean(), .support = kDiffers, .note = "the host name is also verified"});
+  add("cacert", "path", "CA certificate used to verify the ZooKeeper servers", path(ZOOKEEPER(tls.cafile)), {.check = is_string()});
+  add("cert", "path", "client certificate for ZooKeeper", path(ZOOKEEPER(tls.certfile)), {.check = is_string()});
+  add("key", "path", "private key of the client certificate", path(ZOOKEEPER(tls.keyfile)), {.check = is_string()});
+  add("key_password", "string", "passphrase of the private key", secret(ZOOKEEPER(tls.keyfile_password)), {.check = is_string()});
+  add("set_acls.*", "list of permissions", "ACLs for the znodes that Matriarch creates. Maps [SCHEME:]CREDENTIAL (default scheme: x509) to a list of CREATE, READ, WRITE, DELETE, ADMIN or ALL", {},
+      {.default_text = "unrestricted", .check = is_mapping()});
+  add("auth_data.*", "string", "credentials by authentication scheme: USER:PASSWORD for digest or sasl", mapping(ZOOKEEPER(logins)), {.check = is_mapping()});
 }
 
 void add_kubernetes(Keys& keys) {
   keys.insert(keys.end(), {
-    {"kubernetes.labels", "mapping", S, "labels of every object of the cluster, by which they are found", mapping(KUBERNETES(labels)), {.mandatory = true}},
-    {"kubernetes.scope_label", "string", S, "one more, which has the scope", text(KUBERNETES(scope_label)), {.check = is_string()}},
-    {"kubernetes.namespace", "string", S, "where they are; a namespace at the top of the file counts instead", {}, {.default_text = "default", .check = is_string()}},
-    {"kubernetes.context", "string", S, "of kubectl's file, outside of a Pod; null: the current one", {}, {.default_text = "kind-kind"}},
-    {"kubernetes.cacert", "path", S, "who signed the certificate of the API, in a Pod", path(KUBERNETES(tls.cafile)), {.check = is_string()}},
-    {"kubernetes.use_endpoints", "boolean", S, "Endpoints instead of ConfigMaps; those of the leader have its address", flag(KUBERNETES(use_endpoints))},
-    {"kubernetes.pod_ip", "address", S, "that address", text(KUBERNETES(pod_ip)), {.default_text = "the Pod's"}},
-    {"kubernetes.ports", "list of mappings", S, "name, port and protocol there", {}, {.default_text = "5432"}},
-    {"kubernetes.role_label", "string", S, "label of a Pod that has the member's role", text(KUBERNETES(role_label)), {.check = is_string()}},
-    {"kubernetes.leader_label_value", "string", S, "the role of the leader", text(KUBERNETES(leader_label_value)), {.check = is_string()}},
-    {"kubernetes.follower_label_value", "string", S, "of a replica", text(KUBERNETES(follower_label_value)), {.check = is_string()}},
-    {"kubernetes.standby_leader_label_value", "string", S, "of the leader of a standby cluster", text(KUBERNETES(standby_leader_label_value)), {.check = is_string()}},
-    {"kubernetes.tmp_role_label", "string", S, "a second label of that kind, always with primary and replica", text(KUBERNETES(tmp_role_label)), {.check = is_string()}},
-    {"kubernetes.bootstrap_labels", "mapping", S, "labels of a Pod while its data is being made", mapping(KUBERNETES(bootstrap_labels))},
-    {"kubernetes.bypass_api_service", "boolean", S, "the API servers are asked by their own addresses", flag(KUBERNETES(bypass_api_service))},
-    {"kubernetes.retriable_http_codes", "list of integers", S, "answers that pass, beside 500, 503 and 504", {}, {}},
+    {"kubernetes.labels", "mapping", S, "labels that are set on all of the cluster's objects, and used to find them", mapping(KUBERNETES(labels)), {.mandatory = true}},
+    {"kubernetes.scope_label", "string", S, "name of the label that holds the cluster's scope", text(KUBERNETES(scope_label)), {.check = is_string()}},
+    {"kubernetes.namespace", "string", S, "Kubernetes namespace of the cluster's objects; a top-level namespace key overrides it", {}, {.default_text = "default", .check = is_string()}},
+    {"kubernetes.context", "string", S, "kubeconfig context to use outside a Pod; null: the current context", {}, {.default_text = "kind-kind"}},
+    {"kubernetes.cacert", "path", S, "CA certificate used to verify the Kubernetes API, inside a Pod", path(KUBERNETES(tls.cafile)), {.check = is_string()}},
+    {"kubernetes.use_endpoints", "boolean", S, "store the state in Endpoints instead of ConfigMaps; the leader's Endpoints object then has its address", flag(KUBERNETES(use_endpoints))},
+    {"kubernetes.pod_ip", "address", S, "address to publish in the leader's Endpoints object", text(KUBERNETES(pod_ip)), {.default_text = "the Pod's"}},
+    {"kubernetes.ports", "list of mappings", S, "name, port and protocol of each port in the leader's Endpoints object", {}, {.default_text = "5432"}},
+    {"kubernetes.role_label", "string", S, "name of the Pod label that holds the member's role", text(KUBERNETES(role_label)), {.check = is_string()}},
+    {"kubernetes.leader_label_value", "string", S, "value of the role label on the leader", text(KUBERNETES(leader_label_value)), {.check = is_string()}},
+    {"kubernetes.follower_label_value", "string", S, "value of the role label on a replica", text(KUBERNETES(follower_label_value)), {.check = is_string()}},
+    {"kubernetes.standby_leader_label_value", "string", S, "value of the role label on the leader of a standby cluster", text(KUBERNETES(standby_leader_label_value)), {.check = is_string()}},
+    {"kubernetes.tmp_role_label", "string", S, "name of a second role label, which always uses the values primary and replica", text(KUBERNETES(tmp_role_label)), {.check = is_string()}},
+    {"kubernetes.bootstrap_labels", "mapping", S, "labels to set on a Pod while its data directory is being created", mapping(KUBERNETES(bootstrap_labels))},
+    {"kubernetes.bypass_api_service", "boolean", S, "connect to the API servers directly, instead of through the kubernetes Service", flag(KUBERNETES(bypass_api_service))},
+    {"kubernetes.retriable_http_codes", "list of integers", S, "HTTP status codes to retry, in addition to 500, 503 and 504", {}, {}},
   });
 }
 
@@ -271,20 +271,20 @@ void add_other_stores(Keys& keys) {
   add_etcd(keys, "etcd");
   add_etcd(keys, "etcd3");
   const auto own_time = [&](std::string_view path, Check check) {
-    keys.push_back({path, "seconds", S, "a time of Patroni's Raft", {}, {.variable = kReal, .check = std::move(check), .support = kNoEffect, .note = kOwnTimes}});
+    keys.push_back({path, "seconds", S, "a timeout of Patroni's Raft", {}, {.variable = kReal, .check = std::move(check), .support = kNoEffect, .note = kOwnTimes}});
   };
   keys.insert(keys.end(), {
-    {"raft.self_addr", "host:port", S, "as embedded.advertise", {},
-     {.variable = kText, .check = address_to_connect(), .mandatory = true, .support = kDiffers, .note = "the embedded store; Patroni's own Raft nodes cannot join"}},
-    {"raft.bind_addr", "host:port", S, "as embedded.listen", {}, {.default_text = "raft.self_addr", .variable = kText, .check = address_to_listen()}},
-    {"raft.partner_addrs", "list of host:port", S, "as embedded.peers", {}, {.variable = kList, .check = list_of(address_to_reach(), false), .mandatory = true}},
-    {"raft.data_dir", "path", S, "as embedded.data_dir", {}, {.variable = kText, .check = is_string(), .support = kDiffers, .note = "default: beside PGDATA; Patroni's journal is not read"}},
-    {"raft.password", "string", S, "as embedded.secret", {}, {.variable = kText, .check = is_string(), .support = kDiffers, .note = "required when there are partners: traffic is never in clear"}},
+    {"raft.self_addr", "host:port", S, "same as embedded.advertise", {},
+     {.variable = kText, .check = address_to_connect(), .mandatory = true, .support = kDiffers, .note = "selects the embedded store, which Patroni's own Raft nodes cannot join"}},
+    {"raft.bind_addr", "host:port", S, "same as embedded.listen", {}, {.default_text = "raft.self_addr", .variable = kText, .check = address_to_listen()}},
+    {"raft.partner_addrs", "list of host:port", S, "same as embedded.peers", {}, {.variable = kList, .check = list_of(address_to_reach(), false), .mandatory = true}},
+    {"raft.data_dir", "path", S, "same as embedded.data_dir", {}, {.variable = kText, .check = is_string(), .support = kDiffers, .note = "defaults to a directory next to PGDATA; Patroni's journal is not read"}},
+    {"raft.password", "string", S, "same as embedded.secret", {}, {.variable = kText, .check = is_string(), .support = kDiffers, .note = "required if there are partners, because traffic is always encrypted"}},
   });
   for (const char* path : {"raft.append_entries_period", "raft.min_timeout", "raft.max_timeout", "raft.connection_timeout", "raft.leader_fallback_timeout"}) own_time(path, real_above_zero());
   own_time("raft.connection_retry_time", real_above_zero(true));
   keys.insert(keys.end(), {
-    {"citus.**", "mapping", S, "clusters of Citus", {}, {.support = kRefused, .note = kNotYet}},
+    {"citus.**", "mapping", S, "Citus clusters", {}, {.support = kRefused, .note = kNotYet}},
   });
 }
 
@@ -293,18 +293,18 @@ void add_user(Keys& keys, std::string_view user, std::string_view what_for) {
     keys.push_back({lasting(fmt::format("postgresql.authentication.{}.{}", user, name)), type, R, about, {}, {.variable = kText, .check = std::move(check), .mandatory = mandatory}});
   };
   add("username", "string", what_for, is_string(), true);
-  add("password", "string", "its password", is_string());
-  add("next_password", "string", "tried when the password is refused: for a rotation", is_string());
-  add("sslmode", "string", "as in libpq");
-  add("sslcert", "path", "as in libpq");
-  add("sslkey", "path", "as in libpq");
-  add("sslpassword", "string", "as in libpq");
-  add("sslrootcert", "path", "as in libpq");
-  add("sslcrl", "path", "as in libpq");
-  add("sslcrldir", "path", "as in libpq");
-  add("gssencmode", "string", "as in libpq");
-  add("channel_binding", "string", "as in libpq");
-  add("sslnegotiation", "string", "as in libpq");
+  add("password", "string", "password of that user", is_string());
+  add("next_password", "string", "password to try if the first one is rejected, during a password rotation", is_string());
+  add("sslmode", "string", "the libpq connection parameter of the same name");
+  add("sslcert", "path", "the libpq connection parameter of the same name");
+  add("sslkey", "path", "the libpq connection parameter of the same name");
+  add("sslpassword", "string", "the libpq connection parameter of the same name");
+  add("sslrootcert", "path", "the libpq connection parameter of the same name");
+  add("sslcrl", "path", "the libpq connection parameter of the same name");
+  add("sslcrldir", "path", "the libpq connection parameter of the same name");
+  add("gssencmode", "string", "the libpq connection parameter of the same name");
+  add("channel_binding", "string", "the libpq connection parameter of the same name");
+  add("sslnegotiation", "string", "the libpq connection parameter of the same name");
 }
 
 // What may stand below `postgresql`, locally and in the dynamic configuration alike.
@@ -314,7 +314,7 @@ void add_shared_postgresql(Keys& keys, bool is_dynamic) {
     more.variable = kText;
     more.default_text = name;
     more.check = here(program_name());
-    keys.push_back({path, "string", R, "name of the program", {}, std::move(more)});
+    keys.push_back({path, "string", R, "name of the executable, if it differs from the default", {}, std::move(more)});
   };
   program("postgresql.bin_name.pg_ctl", "pg_ctl", {.support = kNoEffect, .note = kNotRun});
   program("postgresql.bin_name.initdb", "initdb");
@@ -324,115 +324,115 @@ void add_shared_postgresql(Keys& keys, bool is_dynamic) {
   program("postgresql.bin_name.pg_isready", "pg_isready", {.support = kNoEffect, .note = kNotRun});
   program("postgresql.bin_name.pg_rewind", "pg_rewind");
   keys.insert(keys.end(), {
-    {"postgresql.bin_dir", "path", S, "where PostgreSQL's programs are", path(AT(postgresql.bin_dir)), {.default_text = "the PATH", .variable = kText, .check = here(program_directory()), .mandatory = true}},
-    {"postgresql.parameters.unix_socket_directories", "string", P, "where PostgreSQL has its socket", {}, {.check = here(is_string())}},
-    {"postgresql.parameters.*", "setting", P, "PostgreSQL's settings", {}, {.check = is_mapping()}},
-    {"postgresql.parameters_primary.*", "setting", P, "settings of the primary"},
-    {"postgresql.parameters_replica.*", "setting", P, "settings of a standby"},
-    {"postgresql.parameters_standby_leader.*", "setting", P, "settings of a standby cluster's leader"},
-    {"postgresql.use_pg_rewind", "boolean", R, "a former primary that diverged is repaired by pg_rewind", flag(AT(postgresql.use_pg_rewind)), {.check = is_boolean()}},
+    {"postgresql.bin_dir", "path", S, "directory with PostgreSQL's binaries", path(AT(postgresql.bin_dir)), {.default_text = "the PATH", .variable = kText, .check = here(program_directory()), .mandatory = true}},
+    {"postgresql.parameters.unix_socket_directories", "string", P, "directories for PostgreSQL's Unix sockets", {}, {.check = here(is_string())}},
+    {"postgresql.parameters.*", "setting", P, "PostgreSQL parameters, as in postgresql.conf", {}, {.check = is_mapping()}},
+    {"postgresql.parameters_primary.*", "setting", P, "parameters that apply only while this member is the primary"},
+    {"postgresql.parameters_replica.*", "setting", P, "parameters that apply only while this member is a standby"},
+    {"postgresql.parameters_standby_leader.*", "setting", P, "parameters that apply only while this member is the leader of a standby cluster"},
+    {"postgresql.use_pg_rewind", "boolean", R, "use pg_rewind to turn a diverged former primary into a standby", flag(AT(postgresql.use_pg_rewind)), {.check = is_boolean()}},
   });
-  if (is_dynamic) keys.push_back({"postgresql.use_slots", "boolean", D, "standbys stream from replication slots", flag(AT(dynamic.use_slots)), {.check = is_boolean()}});
+  if (is_dynamic) keys.push_back({"postgresql.use_slots", "boolean", D, "use replication slots for the standbys", flag(AT(dynamic.use_slots)), {.check = is_boolean()}});
   keys.insert(keys.end(), {
-    {"postgresql.rewind.**", "options", R, "options of pg_rewind", {}, {.check = is_non_empty_list_of_options()}},
-    {"postgresql.basebackup.**", "options", R, "options of pg_basebackup", {}, {.check = is_non_empty_list_of_options()}},
-    {"postgresql.pg_hba", "list of lines", R, "pg_hba.conf", texts(AT(postgresql.pg_hba)), {.check = is_non_empty_list_of_strings()}},
-    {"postgresql.pg_ident", "list of lines", R, "pg_ident.conf", texts(AT(postgresql.pg_ident)), {.check = is_non_empty_list_of_strings()}},
-    {"postgresql.pg_hosts", "list of lines", R, "pg_hosts.conf, from PostgreSQL 19", texts(AT(postgresql.pg_hosts)), {.check = is_non_empty_list_of_strings()}},
-    {"postgresql.pg_ctl_timeout", "seconds", R, "how long a start, a stop or a tool may take", {},
-     {.default_text = "60", .check = integer(0, kMostInt), .support = kDiffers, .note = "0 and less mean 60, instead of failing at once"}},
-    {"postgresql.pg_hba_primary", "list of lines", R, "pg_hba.conf of the primary"},
-    {"postgresql.pg_hba_replica", "list of lines", R, "pg_hba.conf of a standby"},
-    {"postgresql.pg_hba_standby_leader", "list of lines", R, "pg_hba.conf of a standby cluster's leader"},
-    {"postgresql.pg_ident_primary", "list of lines", R, "pg_ident.conf of the primary"},
-    {"postgresql.pg_ident_replica", "list of lines", R, "pg_ident.conf of a standby"},
-    {"postgresql.pg_ident_standby_leader", "list of lines", R, "pg_ident.conf of a standby cluster's leader"},
-    {"postgresql.pg_hosts_primary", "list of lines", R, "pg_hosts.conf of the primary"},
-    {"postgresql.pg_hosts_replica", "list of lines", R, "pg_hosts.conf of a standby"},
-    {"postgresql.pg_hosts_standby_leader", "list of lines", R, "pg_hosts.conf of a standby cluster's leader"},
-    {"postgresql.config_base_name", "string", S, "name of postgresql.conf without its ending", text(AT(postgresql.config_base_name))},
-    {"postgresql.custom_conf", "path", R, "a file to include instead of the postgresql.base.conf that was there first", text(AT(postgresql.custom_conf))},
-    {"postgresql.recovery_conf.*", "setting", R, "further recovery settings of a standby, such as restore_command", mapping(AT(postgresql.recovery_conf))},
-    {"postgresql.database", "string", S, "the database that the agent connects to", text(AT(postgresql.database))},
-    {"postgresql.use_unix_socket", "boolean", R, "the agent connects through the socket", flag(AT(postgresql.use_unix_socket))},
-    {"postgresql.use_unix_socket_repl", "boolean", R, "also for replication connections", flag(AT(postgresql.use_unix_socket_repl))},
-    {"postgresql.krbsrvname", "string", R, "service name of Kerberos", text(AT(postgresql.krbsrvname)), {.support = kDiffers, .note = "PGKRBSRVNAME of scripts stays as at the start"}},
-    {"postgresql.remove_data_directory_on_rewind_failure", "boolean", R, "a node that pg_rewind cannot repair is copied anew", flag(AT(postgresql.remove_data_directory_on_rewind_failure))},
-    {"postgresql.remove_data_directory_on_diverged_timelines", "boolean", R, "a node that diverged, or lacks WAL that its leader has removed, is copied anew", flag(AT(postgresql.remove_data_directory_on_diverged_timelines))},
-    {"postgresql.create_replica_methods", "list of names", R, "how a standby is made, in this order: basebackup, or sections below postgresql with a command", {}, {.default_text = "[basebackup]"}},
+    {"postgresql.rewind.**", "options", R, "options passed to pg_rewind", {}, {.check = is_non_empty_list_of_options()}},
+    {"postgresql.basebackup.**", "options", R, "options passed to pg_basebackup", {}, {.check = is_non_empty_list_of_options()}},
+    {"postgresql.pg_hba", "list of lines", R, "entries of pg_hba.conf", texts(AT(postgresql.pg_hba)), {.check = is_non_empty_list_of_strings()}},
+    {"postgresql.pg_ident", "list of lines", R, "entries of pg_ident.conf", texts(AT(postgresql.pg_ident)), {.check = is_non_empty_list_of_strings()}},
+    {"postgresql.pg_hosts", "list of lines", R, "entries of pg_hosts.conf (PostgreSQL 19 and later)", texts(AT(postgresql.pg_hosts)), {.check = is_non_empty_list_of_strings()}},
+    {"postgresql.pg_ctl_timeout", "seconds", R, "timeout for starting or stopping PostgreSQL, and for running its tools", {},
+     {.default_text = "60", .check = integer(0, kMostInt), .support = kDiffers, .note = "0 or less means 60, instead of failing at once"}},
+    {"postgresql.pg_hba_primary", "list of lines", R, "entries of pg_hba.conf on the primary"},
+    {"postgresql.pg_hba_replica", "list of lines", R, "entries of pg_hba.conf on a standby"},
+    {"postgresql.pg_hba_standby_leader", "list of lines", R, "entries of pg_hba.conf on the leader of a standby cluster"},
+    {"postgresql.pg_ident_primary", "list of lines", R, "entries of pg_ident.conf on the primary"},
+    {"postgresql.pg_ident_replica", "list of lines", R, "entries of pg_ident.conf on a standby"},
+    {"postgresql.pg_ident_standby_leader", "list of lines", R, "entries of pg_ident.conf on the leader of a standby cluster"},
+    {"postgresql.pg_hosts_primary", "list of lines", R, "entries of pg_hosts.conf on the primary"},
+    {"postgresql.pg_hosts_replica", "list of lines", R, "entries of pg_hosts.conf on a standby"},
+    {"postgresql.pg_hosts_standby_leader", "list of lines", R, "entries of pg_hosts.conf on the leader of a standby cluster"},
+    {"postgresql.config_base_name", "string", S, "name of PostgreSQL's configuration file, without .conf", text(AT(postgresql.config_base_name))},
+    {"postgresql.custom_conf", "path", R, "file to include from postgresql.conf instead of postgresql.base.conf, which holds the original configuration", text(AT(postgresql.custom_conf))},
+    {"postgresql.recovery_conf.*", "setting", R, "additional recovery parameters for a standby, such as restore_command", mapping(AT(postgresql.recovery_conf))},
+    {"postgresql.database", "string", S, "database that the agent connects to", text(AT(postgresql.database))},
+    {"postgresql.use_unix_socket", "boolean", R, "connect to the local server through its Unix socket instead of TCP", flag(AT(postgresql.use_unix_socket))},
+    {"postgresql.use_unix_socket_repl", "boolean", R, "use the Unix socket for the agent's local replication connections", flag(AT(postgresql.use_unix_socket_repl))},
+    {"postgresql.krbsrvname", "string", R, "Kerberos service name", text(AT(postgresql.krbsrvname)), {.support = kDiffers, .note = "scripts keep the PGKRBSRVNAME that was set when the service started"}},
+    {"postgresql.remove_data_directory_on_rewind_failure", "boolean", R, "reinitialize a member if pg_rewind fails", flag(AT(postgresql.remove_data_directory_on_rewind_failure))},
+    {"postgresql.remove_data_directory_on_diverged_timelines", "boolean", R, "reinitialize a member whose timeline has diverged, or that needs WAL that the leader has removed", flag(AT(postgresql.remove_data_directory_on_diverged_timelines))},
+    {"postgresql.create_replica_methods", "list of names", R, "methods for creating a standby, tried in order: basebackup, or the name of a section under postgresql that has a command", {}, {.default_text = "[basebackup]"}},
     {"postgresql.create_replica_method", "list of names", R, "old name of create_replica_methods"},
-    {"postgresql.callbacks.on_start", "command", R, "run when PostgreSQL has started", {}, {.support = kDiffers, .note = kCallbacks}},
-    {"postgresql.callbacks.on_stop", "command", R, "run when it has stopped; a switchover waits up to 0.5 s for it", {}, {.support = kDiffers, .note = kCallbacks}},
-    {"postgresql.callbacks.on_restart", "command", R, "run when it was restarted", {}, {.support = kDiffers, .note = kCallbacks}},
-    {"postgresql.callbacks.on_reload", "command", R, "run when it has read its configuration again", {}, {.support = kDiffers, .note = kCallbacks}},
-    {"postgresql.callbacks.on_role_change", "command", R, "run when this member was promoted or demoted", {}, {.support = kDiffers, .note = kCallbacks}},
-    {"postgresql.pre_promote", "command", R, "run before a promotion; if it fails, another member leads", text(AT(postgresql.pre_promote))},
-    {"postgresql.before_stop", "command", R, "run before PostgreSQL is stopped", text(AT(postgresql.before_stop))},
+    {"postgresql.callbacks.on_start", "command", R, "command to run after PostgreSQL has started", {}, {.support = kDiffers, .note = kCallbacks}},
+    {"postgresql.callbacks.on_stop", "command", R, "command to run after PostgreSQL has stopped; a switchover waits up to 0.5 s for it", {}, {.support = kDiffers, .note = kCallbacks}},
+    {"postgresql.callbacks.on_restart", "command", R, "command to run after PostgreSQL has been restarted", {}, {.support = kDiffers, .note = kCallbacks}},
+    {"postgresql.callbacks.on_reload", "command", R, "command to run after PostgreSQL has reloaded its configuration", {}, {.support = kDiffers, .note = kCallbacks}},
+    {"postgresql.callbacks.on_role_change", "command", R, "command to run after this member has been promoted or demoted", {}, {.support = kDiffers, .note = kCallbacks}},
+    {"postgresql.pre_promote", "command", R, "command to run before a promotion; if it fails, this member is not promoted and another takes over", text(AT(postgresql.pre_promote))},
+    {"postgresql.before_stop", "command", R, "command to run before PostgreSQL is stopped", text(AT(postgresql.before_stop))},
   });
 }
 
 void add_postgresql(Keys& keys) {
   keys.insert(keys.end(), {
-    {"postgresql.listen", "hosts:port", P, "where PostgreSQL listens", {}, {.variable = kText, .check = addresses_to_listen(), .mandatory = true}},
-    {"postgresql.connect_address", "host:port", R, "where clients and the other members reach it", {}, {.variable = kText, .check = address_to_connect(), .mandatory = true}},
-    {"postgresql.proxy_address", "host:port", R, "a connection pooler before it, for those who read the members", {}, {.variable = kText, .check = address_to_connect()}},
+    {"postgresql.listen", "hosts:port", P, "addresses and port that PostgreSQL listens on", {}, {.variable = kText, .check = addresses_to_listen(), .mandatory = true}},
+    {"postgresql.connect_address", "host:port", R, "address at which clients and other members reach this server", {}, {.variable = kText, .check = address_to_connect(), .mandatory = true}},
+    {"postgresql.proxy_address", "host:port", R, "address of a connection pooler in front of this server, published in the member's key for service discovery", {}, {.variable = kText, .check = address_to_connect()}},
   });
-  add_user(keys, "replication", "user that standbys stream as");
-  add_user(keys, "superuser", "superuser of the agent");
-  add_user(keys, "rewind", "user of pg_rewind, from PostgreSQL 11 on; without it the superuser");
+  add_user(keys, "replication", "role that standbys use for streaming replication");
+  add_user(keys, "superuser", "superuser role that the agent connects as");
+  add_user(keys, "rewind", "role that pg_rewind connects as (PostgreSQL 11 and later); defaults to the superuser");
   keys.insert(keys.end(), {
-    {"postgresql.data_dir", "path", S, "the data directory", {}, {.variable = kText, .check = data_directory(), .mandatory = true}},
-    {"postgresql.config_dir", "path", S, "where the configuration files are", {}, {.default_text = "postgresql.data_dir", .variable = kText}},
+    {"postgresql.data_dir", "path", S, "PostgreSQL's data directory", {}, {.variable = kText, .check = data_directory(), .mandatory = true}},
+    {"postgresql.config_dir", "path", S, "directory with PostgreSQL's configuration files", {}, {.default_text = "postgresql.data_dir", .variable = kText}},
     {"postgresql.pgpass", "path", S, "password file that the agent writes", {}, {.default_text = "~/pgpass", .variable = kText}},
     {"postgresql.use_slots", "boolean", D, "see the dynamic configuration", {}, {.support = kNoEffect, .note = kIsDynamic}},
   });
   add_shared_postgresql(keys, false);
   keys.insert(keys.end(), {
-    {"postgresql.name", "string", S, "old place of name"},
-    {"postgresql.replication.**", "mapping", R, "old place of postgresql.authentication.replication"},
-    {"postgresql.superuser.**", "mapping", R, "old place of postgresql.authentication.superuser"},
-    {"postgresql.pg_rewind.**", "mapping", R, "old place of postgresql.authentication.superuser; switches use_pg_rewind on"},
+    {"postgresql.name", "string", S, "old location of name"},
+    {"postgresql.replication.**", "mapping", R, "old location of postgresql.authentication.replication"},
+    {"postgresql.superuser.**", "mapping", R, "old location of postgresql.authentication.superuser"},
+    {"postgresql.pg_rewind.**", "mapping", R, "old location of postgresql.authentication.superuser; also enables use_pg_rewind"},
   });
 }
 
 void add_rest_of_node(Keys& keys) {
   keys.insert(keys.end(), {
-    {"watchdog.mode", "off, automatic or required", R, "a watchdog device restarts the machine if everything else hangs; required: without one this node does not lead", {}, {.default_text = "automatic", .check = is_watchdog_mode()}},
-    {"watchdog.device", "path", R, "the device", path(AT(watchdog.device)), {.check = is_string()}},
-    {"watchdog.safety_margin", "seconds", R, "how long before the lease ends it restarts the machine; -1: half of the ttl", whole_seconds(AT(watchdog.safety_margin), -1), {.check = strict_integer(-1, kMostInt)}},
-    {"watchdog.driver", "default or testing", R, "testing: a device that may be any file", word(AT(watchdog.driver), {{"default", std::string("default")}, {"testing", std::string("testing")}})},
-    {"tags.nofailover", "boolean", R, "this member never leads", {}, {.default_text = "false", .check = is_boolean(), .support = kDiffers, .note = kTextIsRead}},
-    {"tags.nosync", "boolean", R, "it is never a synchronous standby", {}, {.default_text = "false", .check = is_boolean(), .support = kDiffers, .note = kTextIsRead}},
-    {"tags.clonefrom", "boolean", R, "new members are copied from it", {}, {.default_text = "false", .check = is_boolean(), .support = kDiffers, .note = kTextIsRead}},
-    {"tags.noloadbalance", "boolean", R, "GET /replica answers 503 here", {}, {.default_text = "false", .check = is_boolean(), .support = kDiffers, .note = kTextIsRead}},
-    {"tags.nostream", "boolean", R, "it gets its WAL from the archive alone", {}, {.default_text = "false", .check = is_boolean()}},
-    {"tags.failover_priority", "integer", R, "with the same WAL the member with the highest leads; 0: never", {}, {.default_text = "1", .check = strict_integer(0, kMostInt)}},
-    {"tags.sync_priority", "integer", R, "the members with the highest are synchronous first; 0: never", {}, {.default_text = "1", .check = strict_integer(0, kMostInt)}},
-    {"tags.replicatefrom", "member", R, "it streams from this member instead of the primary", {}, {.check = is_string()}},
-    {"tags.**", "any", R, "your own, for whoever reads the members"},
-    {"matriarch.authority_keyfile", "path", R, "key of the authority in restapi.cafile; a node that has it lets others join", path(AT(authority_keyfile))},
-    {"matriarch.kubernetes.**", "mapping", S, "tells Kubernetes who leads when the store is another; the keys are those of the section kubernetes"},
-    {"matriarch.users.**", "mapping", R, "users of the API by name, each with a role (viewer, operator, admin) and a password as matriarch hash-password prints it"},
-    {"matriarch.insecure_api", "boolean", R, "an API that nothing guards takes changes from every host, not only from loopback and members", flag(AT(restapi.insecure))},
-    {"matriarch.lock_commands", "boolean", R, "commands, programs and libraries count only in this file, not in the dynamic configuration", flag(AT(lock_commands))},
-    {"matriarch.failover.fence_command", "command", R, "without a synchronous mode: switches off the host of a silent primary, which is then replaced without waiting for its lease; gets the member's name and the scope", text(AT(fence_command))},
-    {"matriarch.failover.fence_timeout", "time", R, "after this it is killed, and has failed", duration(AT(fence_timeout), 100ms, 10min)},
-    {"matriarch.pgbouncer.hosts", "list of host:port", R, "PgBouncers that hold their clients during a planned change of the primary; port 6432 unless named"},
-    {"matriarch.pgbouncer.username", "string", R, "one of their admin_users", text(AT(pgbouncer.username))},
-    {"matriarch.pgbouncer.password", "string", R, "its password", secret(AT(pgbouncer.password))},
-    {"matriarch.pgbouncer.sslmode", "string", R, "as in libpq", text(AT(pgbouncer.sslmode))},
-    {"matriarch.pgbouncer.sslrootcert", "path", R, "as in libpq", path(AT(pgbouncer.sslrootcert))},
-    {"matriarch.pgbouncer.pause_timeout", "time", R, "how long a switchover waits for open transactions", duration(AT(pgbouncer.pause_timeout), 100ms, 1min)},
-    {"matriarch.pgbouncer.resume_timeout", "time", R, "how long clients are held after that, at most", duration(AT(pgbouncer.resume_timeout), 1s, 10min)},
-    {"matriarch.health.command", "command", R, "judges this node every loop_wait, at most every 2 s: exit code 0 is good, 2 gives the lead away, any other warns", text(AT(health_command))},
-    {"matriarch.health.command_timeout", "time", R, "it is ended after this time, which warns", duration(AT(health_timeout), 100ms, 10min)},
-    {"matriarch.memory", "size", R, "on a shared host: the memory that matriarch.derive_parameters goes by; without a unit MB; 0: all of it", megabytes(AT(memory))},
-    {"matriarch.callback_timeout", "time", R, "a callback is ended after this time; 0: only when it holds up the next one", duration(AT(callback_timeout), 0ms, 24h)},
-    {"matriarch.vip.address", "address/prefix", S, "a virtual IP that is on the host of the leader"},
-    {"matriarch.vip.interface", "string", S, "its network interface on this host"},
-    {"matriarch.history_dir", "path", S, "this node's events and the history of the configuration; not inside PGDATA", {}, {.default_text = "<postgresql.data_dir>.history"}},
-    {"matriarch.server_log_dir", "path", P, "the files of PostgreSQL's log, with matriarch.server_log_size; one directory for each node, not inside PGDATA", path(AT(server_log_dir)), {.default_text = "<postgresql.data_dir>.log"}},
-    {"matriarch.run_dir", "path", S, "sockets and state of the running node", path(AT(run_dir)), {.default_text = "/run/matriarch/SCOPE-NAME, else beside PGDATA"}},
+    {"watchdog.mode", "off, automatic or required", R, "whether to use a watchdog device, which resets the host if Matriarch hangs. With required, a node without a usable device never becomes the primary", {}, {.default_text = "automatic", .check = is_watchdog_mode()}},
+    {"watchdog.device", "path", R, "path of the watchdog device", path(AT(watchdog.device)), {.check = is_string()}},
+    {"watchdog.safety_margin", "seconds", R, "how long before the lease expires the watchdog resets the host; -1: half of ttl", whole_seconds(AT(watchdog.safety_margin), -1), {.check = strict_integer(-1, kMostInt)}},
+    {"watchdog.driver", "default or testing", R, "watchdog driver; with testing, the device may be any file", word(AT(watchdog.driver), {{"default", std::string("default")}, {"testing", std::string("testing")}})},
+    {"tags.nofailover", "boolean", R, "never promote this member", {}, {.default_text = "false", .check = is_boolean(), .support = kDiffers, .note = kTextIsRead}},
+    {"tags.nosync", "boolean", R, "never use this member as a synchronous standby", {}, {.default_text = "false", .check = is_boolean(), .support = kDiffers, .note = kTextIsRead}},
+    {"tags.clonefrom", "boolean", R, "take base backups for new standbys from this member", {}, {.default_text = "false", .check = is_boolean(), .support = kDiffers, .note = kTextIsRead}},
+    {"tags.noloadbalance", "boolean", R, "return 503 for GET /replica, which takes this member out of load balancing", {}, {.default_text = "false", .check = is_boolean(), .support = kDiffers, .note = kTextIsRead}},
+    {"tags.nostream", "boolean", R, "fetch WAL only from the archive, without streaming replication", {}, {.default_text = "false", .check = is_boolean()}},
+    {"tags.failover_priority", "integer", R, "among candidates with the same WAL position, the one with the highest priority is promoted; 0: never promote", {}, {.default_text = "1", .check = strict_integer(0, kMostInt)}},
+    {"tags.sync_priority", "integer", R, "members with a higher priority are preferred as synchronous standbys; 0: never synchronous", {}, {.default_text = "1", .check = strict_integer(0, kMostInt)}},
+    {"tags.replicatefrom", "member", R, "member to stream from instead of the primary (cascading replication)", {}, {.check = is_string()}},
+    {"tags.**", "any", R, "custom tags, published in the member's key for your own tools"},
+    {"matriarch.authority_keyfile", "path", R, "private key of the CA in restapi.cafile; a node needs it to admit new nodes", path(AT(authority_keyfile))},
+    {"matriarch.kubernetes.**", "mapping", S, "publish the current primary to Kubernetes although another store is used; accepts the keys of the kubernetes section"},
+    {"matriarch.users.**", "mapping", R, "REST API users by name, each with a role (viewer, operator or admin) and a password hash from `matriarch hash-password`"},
+    {"matriarch.insecure_api", "boolean", R, "let an unprotected REST API accept changes from any host, not only from loopback and the members", flag(AT(restapi.insecure))},
+    {"matriarch.lock_commands", "boolean", R, "ignore settings in the dynamic configuration that name commands, programs or libraries; only this file can set them", flag(AT(lock_commands))},
+    {"matriarch.failover.fence_command", "command", R, "without synchronous mode: command that powers off the host of an unreachable primary, which is then replaced without waiting for its lease to expire. It is passed the member's name and the scope", text(AT(fence_command))},
+    {"matriarch.failover.fence_timeout", "time", R, "time after which fence_command is killed and counts as failed", duration(AT(fence_timeout), 100ms, 10min)},
+    {"matriarch.pgbouncer.hosts", "list of host:port", R, "PgBouncer instances to pause during a planned change of primary; the default port is 6432"},
+    {"matriarch.pgbouncer.username", "string", R, "user listed in PgBouncer's admin_users", text(AT(pgbouncer.username))},
+    {"matriarch.pgbouncer.password", "string", R, "password of that user", secret(AT(pgbouncer.password))},
+    {"matriarch.pgbouncer.sslmode", "string", R, "the libpq connection parameter of the same name", text(AT(pgbouncer.sslmode))},
+    {"matriarch.pgbouncer.sslrootcert", "path", R, "the libpq connection parameter of the same name", path(AT(pgbouncer.sslrootcert))},
+    {"matriarch.pgbouncer.pause_timeout", "time", R, "how long a switchover waits for PgBouncer's open transactions to finish", duration(AT(pgbouncer.pause_timeout), 100ms, 1min)},
+    {"matriarch.pgbouncer.resume_timeout", "time", R, "maximum time that PgBouncer holds its clients after it has paused", duration(AT(pgbouncer.resume_timeout), 1s, 10min)},
+    {"matriarch.health.command", "command", R, "custom health check, run every loop_wait but at most every 2 s. Exit code 0: healthy; 2: hand over the primary role; any other: warning", text(AT(health_command))},
+    {"matriarch.health.command_timeout", "time", R, "time after which the health command is terminated, which causes a warning", duration(AT(health_timeout), 100ms, 10min)},
+    {"matriarch.memory", "size", R, "memory that matriarch.derive_parameters sizes PostgreSQL for, on a shared host. The default unit is MB; 0: all of the host's memory", megabytes(AT(memory))},
+    {"matriarch.callback_timeout", "time", R, "time after which a callback is terminated; 0: only when it delays the next callback", duration(AT(callback_timeout), 0ms, 24h)},
+    {"matriarch.vip.address", "address/prefix", S, "virtual IP address that follows the leader"},
+    {"matriarch.vip.interface", "string", S, "network interface for the virtual IP on this host"},
+    {"matriarch.history_dir", "path", S, "directory for this node's event log and configuration history; must be outside PGDATA", {}, {.default_text = "<postgresql.data_dir>.history"}},
+    {"matriarch.server_log_dir", "path", P, "directory for PostgreSQL's log files if matriarch.server_log_size is set; one for each node, outside PGDATA", path(AT(server_log_dir)), {.default_text = "<postgresql.data_dir>.log"}},
+    {"matriarch.run_dir", "path", S, "directory for the running node's sockets and state files", path(AT(run_dir)), {.default_text = "/run/matriarch/SCOPE-NAME, or else next to PGDATA"}},
   });
 }
 
@@ -445,98 +445,98 @@ std::string default_time(model::Milliseconds model::Timing::* time) {
 void add_times_and_modes(Keys& keys) {
   using enum model::CrossSite;
   keys.insert(keys.end(), {
-    {"ttl", "seconds", D, "how long the lease of the primary lasts without renewal", {},
+    {"ttl", "seconds", D, "how long the primary's lease lasts without renewal", {},
      {.default_text = default_time(&model::Timing::ttl), .check = time_of_at_least(1, 2), .support = kDiffers, .note = kFractions}},
-    {"loop_wait", "seconds", D, "how often everything is looked at without an event", {},
+    {"loop_wait", "seconds", D, "interval between the agent's periodic checks; it also reacts to events at once", {},
      {.default_text = default_time(&model::Timing::loop_wait), .check = time_of_at_least(0.1, 0.1), .support = kDiffers, .note = kFractions}},
-    {"retry_timeout", "seconds", D, "how long the store, or PostgreSQL, may take to answer", {},
+    {"retry_timeout", "seconds", D, "timeout for requests to the store and to PostgreSQL", {},
      {.default_text = default_time(&model::Timing::retry_timeout), .check = time_of_at_least(0.1, 0.1), .support = kDiffers, .note = kFractions}},
-    {"maximum_lag_on_failover", "bytes", D, "a standby further behind does not take over by itself; in a synchronous mode only one with every confirmed commit does", number(AT(dynamic.maximum_lag_on_failover)), {.check = integer(0, INT64_MAX)}},
-    {"maximum_lag_on_syncnode", "bytes", D, "a standby further behind the others is not used as a synchronous one; -1: never mind", number(AT(dynamic.maximum_lag_on_syncnode), -kMostInt), {.check = integer(-1, INT64_MAX)}},
+    {"maximum_lag_on_failover", "bytes", D, "maximum replication lag of a standby that can be promoted automatically; in synchronous mode, the standby must have every acknowledged commit", number(AT(dynamic.maximum_lag_on_failover)), {.check = integer(0, INT64_MAX)}},
+    {"maximum_lag_on_syncnode", "bytes", D, "how far a standby may lag behind the other standbys and still be used as a synchronous standby; -1: no limit", number(AT(dynamic.maximum_lag_on_syncnode), -kMostInt), {.check = integer(-1, INT64_MAX)}},
     {"member_slots_ttl", "seconds or time", D, "how long the replication slot of an absent member is kept", whole_seconds(AT(dynamic.member_slots_ttl)), {.check = integer(0, INT64_MAX, "s")}},
     {"master_start_timeout", "seconds", D, "old name of primary_start_timeout", whole_seconds(AT(dynamic.primary_start_timeout)), {.new_name = "primary_start_timeout"}},
     {"master_stop_timeout", "seconds", D, "old name of primary_stop_timeout", whole_seconds(AT(dynamic.primary_stop_timeout), -kMostInt), {.new_name = "primary_stop_timeout"}},
-    {"primary_start_timeout", "seconds", D, "how long a crashed primary may recover before another takes over; 0: not at all", whole_seconds(AT(dynamic.primary_start_timeout)), {.check = integer(0, kMostInt)}},
-    {"primary_stop_timeout", "seconds", D, "in a synchronous mode: how long PostgreSQL may take to stop before it is killed; 0: sessions get 5 s, the whole stop five minutes or more", whole_seconds(AT(dynamic.primary_stop_timeout), -kMostInt), {.check = integer(0, kMostInt)}},
-    {"synchronous_mode", "boolean or quorum", D, "commits wait for standbys, so that a failover loses none", {}, {.default_text = "false", .check = is_synchronous_mode()}},
-    {"synchronous_mode_strict", "boolean", D, "writes block while no synchronous standby is available", flag(AT(dynamic.synchronous_mode_strict)), {.check = is_boolean()}},
-    {"synchronous_node_count", "integer", D, "how many standbys commits wait for", number(AT(dynamic.synchronous_node_count), -kMostInt), {.check = integer(1, kMostInt)}},
-    {"manage_synchronized_standby_slots", "boolean", D, "from PostgreSQL 17, in a synchronous mode: synchronized_standby_slots names the slots of all synchronous standbys", flag(AT(dynamic.manage_synchronized_standby_slots))},
-    {"synchronous_cross_site", "any, local_only, remote_only, prefer_local, prefer_remote or balanced", D, "from which sites synchronous standbys are chosen, as seen from the primary",
+    {"primary_start_timeout", "seconds", D, "how long a crashed primary may take to recover before a failover; 0: fail over immediately", whole_seconds(AT(dynamic.primary_start_timeout)), {.check = integer(0, kMostInt)}},
+    {"primary_stop_timeout", "seconds", D, "in synchronous mode: how long PostgreSQL may take to stop before it is killed; 0: sessions get 5 s, and the whole shutdown at least five minutes", whole_seconds(AT(dynamic.primary_stop_timeout), -kMostInt), {.check = integer(0, kMostInt)}},
+    {"synchronous_mode", "boolean or quorum", D, "use synchronous replication, so that a failover loses no acknowledged commit; with quorum, any of the standbys may acknowledge", {}, {.default_text = "false", .check = is_synchronous_mode()}},
+    {"synchronous_mode_strict", "boolean", D, "block writes while no synchronous standby is available", flag(AT(dynamic.synchronous_mode_strict)), {.check = is_boolean()}},
+    {"synchronous_node_count", "integer", D, "number of standbys that a commit waits for", number(AT(dynamic.synchronous_node_count), -kMostInt), {.check = integer(1, kMostInt)}},
+    {"manage_synchronized_standby_slots", "boolean", D, "in synchronous mode, keep synchronized_standby_slots set to the slots of all synchronous standbys (PostgreSQL 17 and later)", flag(AT(dynamic.manage_synchronized_standby_slots))},
+    {"synchronous_cross_site", "any, local_only, remote_only, prefer_local, prefer_remote or balanced", D, "which sites synchronous standbys are chosen from, relative to the primary's site",
      word(AT(dynamic.synchronous_cross_site), {{"any", kAny}, {"local_only", kLocalOnly}, {"remote_only", kRemoteOnly}, {"prefer_local", kPreferLocal}, {"prefer_remote", kPreferRemote}, {"balanced", kBalanced}})},
-    {"check_timeline", "boolean", D, "a standby on an older timeline does not take over", flag(AT(dynamic.check_timeline))},
-    {"max_timelines_history", "integer", D, "how many lines of the history are kept; 0: all", number(AT(dynamic.max_timelines_history))},
-    {"primary_race_backoff", "seconds", D, "how long standbys wait while WAL still arrives from the old primary", whole_seconds(AT(dynamic.primary_race_backoff))},
-    {"failsafe_mode", "boolean", D, "without the store, the primary goes on as long as every member agrees", flag(AT(dynamic.failsafe_mode))},
-    {"pause", "boolean", D, "maintenance mode; written by matriarch pause and resume", flag(AT(dynamic.pause))},
+    {"check_timeline", "boolean", D, "do not promote a standby that is on an older timeline", flag(AT(dynamic.check_timeline))},
+    {"max_timelines_history", "integer", D, "number of timeline history entries kept in the store; 0: all", number(AT(dynamic.max_timelines_history))},
+    {"primary_race_backoff", "seconds", D, "how long standbys delay a failover while they still receive WAL from the old primary", whole_seconds(AT(dynamic.primary_race_backoff))},
+    {"failsafe_mode", "boolean", D, "keep the primary running during an outage of the store, as long as every member agrees", flag(AT(dynamic.failsafe_mode))},
+    {"pause", "boolean", D, "disable automatic failover; set by `matriarch pause` and `matriarch resume`", flag(AT(dynamic.pause))},
   });
 }
 
 void add_slots_and_standby_cluster(Keys& keys) {
   keys.insert(keys.end(), {
-    {"slots.**", "mapping", D, "permanent replication slots"},
+    {"slots.**", "mapping", D, "permanent replication slots, which survive a failover or switchover"},
     {"permanent_slots.**", "mapping", D, "old name of slots"},
     {"permanent_replication_slots.**", "mapping", D, "old name of slots"},
-    {"ignore_slots.**", "list of mappings", D, "slots to leave alone, by name, type, database and plugin"},
-    {"standby_cluster.host", "hosts", D, "the remote primary that this cluster follows", {}, {.check = is_string()}},
-    {"standby_cluster.port", "port", D, "its port", {}, {.check = strict_integer(0, 65535)}},
-    {"standby_cluster.restore_command", "command", D, "how WAL is fetched from its archive", {}, {.check = is_string()}},
-    {"standby_cluster.primary_slot_name", "string", D, "a replication slot there", {}, {.check = is_string()}},
-    {"standby_cluster.archive_cleanup_command", "command", D, "how the archive is cleaned up", {}, {.check = is_string()}},
-    {"standby_cluster.recovery_min_apply_delay", "time", D, "how far behind it WAL is replayed", {}, {.check = is_string()}},
-    {"standby_cluster.keep_timeline", "integer", D, "members on this timeline or an earlier one are not rewound or copied by themselves; written at a planned demotion"},
-    {"standby_cluster.may_discard", "boolean", D, "members that cannot follow are copied anew; set by matriarch site follow until all stream"},
-    {"standby_cluster.create_replica_methods", "list of names", D, "how the standby leader is copied from it", {}, {.check = is_non_empty_list_of_strings()}},
+    {"ignore_slots.**", "list of mappings", D, "replication slots that Matriarch does not manage, matched by name, type, database and plugin"},
+    {"standby_cluster.host", "hosts", D, "host of the remote primary that this cluster replicates from", {}, {.check = is_string()}},
+    {"standby_cluster.port", "port", D, "port of the remote primary", {}, {.check = strict_integer(0, 65535)}},
+    {"standby_cluster.restore_command", "command", D, "command that fetches WAL from the remote primary's archive", {}, {.check = is_string()}},
+    {"standby_cluster.primary_slot_name", "string", D, "replication slot to use on the remote primary", {}, {.check = is_string()}},
+    {"standby_cluster.archive_cleanup_command", "command", D, "command that removes WAL that is no longer needed from the archive", {}, {.check = is_string()}},
+    {"standby_cluster.recovery_min_apply_delay", "time", D, "delay before WAL from the remote primary is replayed", {}, {.check = is_string()}},
+    {"standby_cluster.keep_timeline", "integer", D, "members on this or an earlier timeline are not rewound or reinitialized automatically; set during a planned demotion"},
+    {"standby_cluster.may_discard", "boolean", D, "reinitialize members that cannot follow the remote primary; set by `matriarch site follow` until all members stream"},
+    {"standby_cluster.create_replica_methods", "list of names", D, "methods for creating the standby leader from the remote primary", {}, {.check = is_non_empty_list_of_strings()}},
   });
 }
 
 void add_local_only(Keys& keys) {
   for (const char* path : {"postgresql.listen", "postgresql.connect_address", "postgresql.proxy_address", "postgresql.data_dir", "postgresql.config_dir", "postgresql.pgpass", "postgresql.authentication.**"}) {
-    keys.push_back({path, "any", D, "see the local file", {}, {.support = kNoEffect, .note = "local only"}});
+    keys.push_back({path, "any", D, "see the local file", {}, {.support = kNoEffect, .note = "can only be set in the local file"}});
   }
 }
 
 void add_own(Keys& keys) {
   keys.insert(keys.end(), {
-    {"matriarch.pause.until", "time with zone", D, "when a pause ends by itself; written by matriarch pause"},
-    {"matriarch.pause.by", "string", D, "who began it"},
-    {"matriarch.pause.reason", "string", D, "why"},
-    {"matriarch.maintenance.**", "mapping", D, "members that somebody works on; written by matriarch maintenance"},
-    {"matriarch.read_only.**", "time", D, "the members for reading, each with the longest report that it allows; written by matriarch read-only"},
-    {"matriarch.migration", "name", D, "the member that is changing between Patroni and Matriarch; written by matriarch migrate"},
-    {"matriarch.routers.**", "mapping", D, "the routers that status looks at; written by matriarch route"},
-    {"matriarch.import.**", "mapping", D, "where the routers lead while an import has closed this cluster; written by matriarch import"},
-    {"matriarch.other_site.**", "mapping", D, "the members of the other site, and which site may lead; written by the members"},
-    {"matriarch.former_sites.**", "mapping", D, "what tells a forgotten site that comes back to stay closed; written by matriarch site forget"},
-    {"matriarch.values", "string", D, "the keys that the values of the Helm chart have set, with what they had before; written by the members"},
-    {"matriarch.restored_to", "string", D, "restoreFrom.time of the Helm chart, if the cluster was made by that; written by the members"},
-    {"matriarch.paused_primary", "name", D, "a primary that was lost during a pause; written and removed by the members"},
-    {"matriarch.failover.takeover", "boolean", D, "in a synchronous mode, the standbys fence a silent primary and replace it without waiting for its lease", flag(AT(dynamic.takeover))},
-    {"matriarch.failover.takeover_after", "time", D, "about how long its host must be silent for that, or for fence_command; 150ms to 1min", duration(AT(dynamic.takeover_after), 150ms, 1min)},
-    {"matriarch.failover.target", "time", D, "status warns when a failover is expected to take longer. Unless you set it, a detection time of 5 s or more, such as a ttl, is added to it", duration(AT(dynamic.failover_target), 1s, 24h)},
-    {"matriarch.failover.backoff_after", "number", D, "after this many unplanned changes of the primary within the window, a crashed primary is restarted in place although a standby could take over, and a silent one keeps its lease; 0: never. They are counted in the history, so max_timelines_history must not be 1 or 2", number(AT(dynamic.failover_backoff_after), 0, 1000)},
-    {"matriarch.failover.window", "time", D, "the window", duration(AT(dynamic.failover_window), 1s, 24h)},
-    {"matriarch.health.unresponsive_after", "time", D, "how long the postmaster of a primary may take no new connection before it is killed and treated as crashed; two attempts must have failed. A login that waits for a lock does not count. 0: never", {}, {.default_text = "ttl, but at least loop_wait + 4 s"}},
-    {"matriarch.health.storage_stall_after", "time", D, "how long a primary's disk may write nothing, or its server be unable to use its files, before the primary is killed, if a standby with a working disk can take over; 0: never", duration(AT(dynamic.storage_stall_after), 0ms, 24h)},
-    {"matriarch.health.lock_queue_after", "time", D, "how long a queue for a lock may stand before status names it; 0: never. It causes no failover", duration(AT(dynamic.lock_queue_after), 0ms, 24h)},
-    {"matriarch.health.old_transaction_after", "time", D, "how long a transaction may hold back vacuum before status names it; 0: never", duration(AT(dynamic.old_transaction_after), 0ms, 720h)},
-    {"matriarch.protect_commits", "boolean", D, "in a synchronous mode, no cancel turns a commit's wait into a success, and logical consumers get only what the standbys have; needs a restart", flag(AT(dynamic.protect_commits))},
-    {"matriarch.api_login_optional", "boolean", D, "nodes send their restapi.authentication, but do not demand it yet: lets a cluster get a login node by node", flag(AT(dynamic.api_login_optional))},
-    {"matriarch.derive_parameters", "boolean", D, "each member derives memory, WAL, checkpoint and worker settings from its host; what you set wins. shared_buffers needs a restart", flag(AT(dynamic.derive_parameters))},
-    {"matriarch.warm_cache", "boolean", D, "standbys that may be promoted keep the primary's working set in the kernel's page cache", flag(AT(dynamic.warm_cache))},
-    {"matriarch.warm_cache_rate", "size", D, "the most that a standby reads for that in a second, except before a switchover; 0: no limit", megabytes(AT(dynamic.warm_cache_rate))},
-    {"matriarch.keep_logical_slots", "boolean", D, "the primary drops no logical slot for being idle; status warns of one that is not permanent", flag(AT(dynamic.keep_logical_slots))},
-    {"matriarch.slot_wal_budget", "size", D, "the most WAL that a slot may keep before PostgreSQL 13 or later gives it up; status names it at half of that. 0: no limit", megabytes(AT(dynamic.slot_wal_budget))},
-    {"matriarch.server_log_size", "size", D, "PostgreSQL's log goes into rotated files of this total size, at least 16MB; 0: to the service's output. Needs a restart", megabytes(AT(dynamic.server_log_size))},
-    {"matriarch.dead_client_after", "time", D, "a session is ended when its client's host has acknowledged nothing for this long, or up to half as long again; 0: when the kernel gives up", duration(AT(dynamic.dead_client_after), 0ms, 1h)},
-    {"matriarch.backup.stanza", "string", D, "this cluster's name in pgBackRest; written by matriarch backup setup", text(AT(dynamic.backup.stanza))},
-    {"matriarch.backup.every", "time", D, "between two backups, as in 12h, 1d or 2w; never or 0: only when asked", period(AT(dynamic.backup.every), 59)},
-    {"matriarch.backup.full_every", "time", D, "between two full ones; the others are differential", period(AT(dynamic.backup.full_every), 365, false)},
-    {"matriarch.backup.verify_every", "time", D, "between two trial restores; never or 0: only when asked", period(AT(dynamic.backup.verify_every), 365)},
-    {"matriarch.backup.keep", "number", D, "how many sound full backups are kept at least, with all that follows them; 0: only what pgBackRest is configured to keep", number(AT(dynamic.backup.keep), 0, 10000)},
-    {"matriarch.backup.generation", "number", D, "how many clusters have written to the repository before this one; written by matriarch create --from-backup, after which those write no more", number(AT(dynamic.backup.generation), 0, 10000)},
-    {"matriarch.backup.drill_of", "string", D, "the stanza that this cluster is a drill of; written by matriarch create --drill, and keeps backup setup out of that stanza"},
-    {"matriarch.health.ballast", "size", D, "room that is reserved in pg_wal and released when its disk is full, so that PostgreSQL can still start; without a unit MB; 0: none", megabytes(AT(dynamic.ballast))},
+    {"matriarch.pause.until", "time with zone", D, "when the pause ends automatically; set by `matriarch pause`"},
+    {"matriarch.pause.by", "string", D, "who paused the cluster"},
+    {"matriarch.pause.reason", "string", D, "why the cluster was paused"},
+    {"matriarch.maintenance.**", "mapping", D, "members in maintenance mode; set by `matriarch maintenance`"},
+    {"matriarch.read_only.**", "time", D, "read replicas for reporting, each with the longest query duration that it allows; set by `matriarch read-only`"},
+    {"matriarch.migration", "name", D, "member that is currently switching between Patroni and Matriarch; set by `matriarch migrate`"},
+    {"matriarch.routers.**", "mapping", D, "routers that `status` monitors; set by `matriarch route`"},
+    {"matriarch.import.**", "mapping", D, "where the routers send clients while this cluster is the inactive side of an import; set by `matriarch import`"},
+    {"matriarch.other_site.**", "mapping", D, "members of the other site, and which site may have the primary; maintained by the members"},
+    {"matriarch.former_sites.**", "mapping", D, "sites that must stay read-only if they come back; set by `matriarch site forget`"},
+    {"matriarch.values", "string", D, "keys that the Helm chart's values have set, with their previous values; maintained by the members"},
+    {"matriarch.restored_to", "string", D, "the Helm chart's restoreFrom.time, if the cluster was created by that restore; maintained by the members"},
+    {"matriarch.paused_primary", "name", D, "a primary that went down during a pause; maintained by the members"},
+    {"matriarch.failover.takeover", "boolean", D, "enable fast failover: in synchronous mode, the standbys fence an unreachable primary and replace it without waiting for its lease to expire", flag(AT(dynamic.takeover))},
+    {"matriarch.failover.takeover_after", "time", D, "approximately how long the primary's host must be unreachable before a fast failover or fence_command; 150ms to 1min", duration(AT(dynamic.takeover_after), 150ms, 1min)},
+    {"matriarch.failover.target", "time", D, "`status` warns if a failover is expected to take longer than this. If you do not set it, a detection time of 5 s or more, such as ttl, is added to the default", duration(AT(dynamic.failover_target), 1s, 24h)},
+    {"matriarch.failover.backoff_after", "number", D, "number of unplanned changes of primary within matriarch.failover.window after which failovers are damped: a crashed primary is restarted in place, and an unreachable one keeps its lease until it expires; 0: never. The changes are counted in the timeline history, so max_timelines_history must not be 1 or 2", number(AT(dynamic.failover_backoff_after), 0, 1000)},
+    {"matriarch.failover.window", "time", D, "period in which backoff_after counts unplanned changes of primary", duration(AT(dynamic.failover_window), 1s, 24h)},
+    {"matriarch.health.unresponsive_after", "time", D, "how long the primary's postmaster may fail to accept new connections before it is killed and treated as crashed. At least two attempts must fail; an attempt that waits for a lock does not count. 0: never", {}, {.default_text = "ttl, but at least loop_wait + 4 s"}},
+    {"matriarch.health.storage_stall_after", "time", D, "how long the primary's disk may stall, or its server be unable to use its files, before the primary is killed, provided that a standby with a working disk can take over; 0: never", duration(AT(dynamic.storage_stall_after), 0ms, 24h)},
+    {"matriarch.health.lock_queue_after", "time", D, "how long sessions may queue for a lock before `status` reports it; 0: never. This never causes a failover", duration(AT(dynamic.lock_queue_after), 0ms, 24h)},
+    {"matriarch.health.old_transaction_after", "time", D, "how long a transaction may hold back vacuum before `status` reports it; 0: never", duration(AT(dynamic.old_transaction_after), 0ms, 720h)},
+    {"matriarch.protect_commits", "boolean", D, "load the `matriarch_commits` module. In synchronous mode, cancelling a commit that waits for a standby then cannot make it succeed, and logical replication clients receive only what the standbys have. Needs a restart", flag(AT(dynamic.protect_commits))},
+    {"matriarch.api_login_optional", "boolean", D, "nodes send their restapi.authentication credentials but do not require them yet, so that you can enable authentication one node at a time", flag(AT(dynamic.api_login_optional))},
+    {"matriarch.derive_parameters", "boolean", D, "size the memory, WAL, checkpoint and worker parameters of each member for its host; parameters that you set take precedence. shared_buffers needs a restart", flag(AT(dynamic.derive_parameters))},
+    {"matriarch.warm_cache", "boolean", D, "keep the primary's working set in the kernel's page cache on standbys that can be promoted", flag(AT(dynamic.warm_cache))},
+    {"matriarch.warm_cache_rate", "size", D, "maximum amount that a standby reads per second for warm_cache, except before a switchover; 0: no limit", megabytes(AT(dynamic.warm_cache_rate))},
+    {"matriarch.keep_logical_slots", "boolean", D, "never drop a logical slot on the primary for being idle; `status` warns about a logical slot that is not permanent", flag(AT(dynamic.keep_logical_slots))},
+    {"matriarch.slot_wal_budget", "size", D, "maximum WAL that a replication slot may retain before PostgreSQL (13 and later) invalidates it; `status` warns at half of this. 0: no limit", megabytes(AT(dynamic.slot_wal_budget))},
+    {"matriarch.server_log_size", "size", D, "write PostgreSQL's log to rotated files of this total size, at least 16MB; 0: write it to the service's output. Needs a restart", megabytes(AT(dynamic.server_log_size))},
+    {"matriarch.dead_client_after", "time", D, "terminate a session whose client host has not acknowledged any packet for this long (it can take up to 50% longer); 0: use the kernel's timeouts", duration(AT(dynamic.dead_client_after), 0ms, 1h)},
+    {"matriarch.backup.stanza", "string", D, "pgBackRest stanza of this cluster; set by `matriarch backup setup`", text(AT(dynamic.backup.stanza))},
+    {"matriarch.backup.every", "time", D, "interval between scheduled backups, such as 12h, 1d or 2w; never or 0: only on request", period(AT(dynamic.backup.every), 59)},
+    {"matriarch.backup.full_every", "time", D, "interval between full backups; the backups in between are differential", period(AT(dynamic.backup.full_every), 365, false)},
+    {"matriarch.backup.verify_every", "time", D, "interval between restore tests; never or 0: only on request", period(AT(dynamic.backup.verify_every), 365)},
+    {"matriarch.backup.keep", "number", D, "minimum number of valid full backups to keep, with all later backups and WAL; 0: only pgBackRest's own retention settings apply", number(AT(dynamic.backup.keep), 0, 10000)},
+    {"matriarch.backup.generation", "number", D, "number of clusters that wrote to the repository before this one; set by `matriarch create --from-backup`, after which the earlier clusters can no longer write to it", number(AT(dynamic.backup.generation), 0, 10000)},
+    {"matriarch.backup.drill_of", "string", D, "stanza that this test cluster was restored from; set by `matriarch create --drill`, and prevents `backup setup` from using that stanza"},
+    {"matriarch.health.ballast", "size", D, "disk space reserved in pg_wal and released when that disk is full, so that PostgreSQL can still start. The default unit is MB; 0: none", megabytes(AT(dynamic.ballast))},
   });
 }
 

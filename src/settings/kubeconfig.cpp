@@ -35,12 +35,12 @@ model::Result<Kubeconfig> read_kubeconfig(std::string_view text, const std::stri
                                           const std::string& directory) {
   const auto document = parse_yaml(text, "kubeconfig");
   if (!document) return std::unexpected("cannot be used: " + to_sentence(document.error()));
-  if (!document->value.is_object()) return std::unexpected(std::string("is no kubeconfig"));
+  if (!document->value.is_object()) return std::unexpected(std::string("is not a kubeconfig file"));
   const json::object& all = document->value.get_object();
   const std::string wanted = context.empty() ? model::text_at(all, "current-context") : context;
   const auto* chosen = named(all, "contexts", "context", wanted);
   if (!chosen) {
-    return std::unexpected(fmt::format("has no context {}: name one of its contexts in kubernetes.context", wanted));
+    return std::unexpected(fmt::format("has no context {}: set kubernetes.context to one of its contexts", wanted));
   }
   const std::string cluster_name = model::text_at(*chosen, "cluster"), user_name = model::text_at(*chosen, "user");
   const auto* cluster = named(all, "clusters", "cluster", cluster_name);
@@ -48,8 +48,9 @@ model::Result<Kubeconfig> read_kubeconfig(std::string_view text, const std::stri
   if (!cluster) return std::unexpected(fmt::format("has no cluster {}", cluster_name));
   if (!user) return std::unexpected(fmt::format("has no user {}", user_name));
   if (user->contains("exec") || user->contains("auth-provider")) {
-    return std::unexpected(
-        fmt::format("lets a program log in as {}, which is not supported: use a token or a certificate", user_name));
+    return std::unexpected(fmt::format(
+        "uses an exec or auth-provider plugin for user {}, which is not supported: use a token or a certificate",
+        user_name));
   }
   return Kubeconfig{.server = model::text_at(*cluster, "server"),
                     .verify = !model::flag_at(*cluster, "insecure-skip-tls-verify"),

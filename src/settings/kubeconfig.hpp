@@ -1,4 +1,4 @@
-// How programs outside of a Pod find Kubernetes: the file of kubectl, ~/.kube/config.
+// Reads kubectl's file ~/.kube/config, by which programs outside a Pod find Kubernetes.
 #pragma once
 
 #include <expected>
@@ -9,7 +9,7 @@
 
 namespace matriarch::settings {
 
-// A PEM document: in a file of its own, or here, in base64.
+// A PEM document, either in a separate file or inline in base64.
 struct PemSource {
   std::string file, data;
 };
@@ -21,7 +21,7 @@ struct Kubeconfig {
   std::string token, token_file, username, password;
 };
 
-// Of one context; an empty name stands for the current one. `directory`: what paths in the file are relative to.
+// Reads one context; an empty name means the current context. Paths in the file are relative to `directory`.
 model::Result<Kubeconfig> read_kubeconfig(std::string_view text, const std::string& context,
                                           const std::string& directory);
 

@@ -32,7 +32,7 @@ Complaint problem(const std::string& where, std::string wrong) { return {.wrong 
 // Reads at most one byte more than allowed, so that a device or a pipe cannot fill the memory.
 std::expected<std::string, Complaint> read_file(const fs::path& path) {
   std::ifstream stream(path, std::ios::binary);
-  if (!stream) return std::unexpected(problem(path.string(), "cannot be read: " + why_unreadable(path.string()).value_or("no answer")));
+  if (!stream) return std::unexpected(problem(path.string(), "cannot be read: " + why_unreadable(path.string()).value_or("unknown error")));
   std::string text(kMostFileBytes + 1, '\0');
   stream.read(text.data(), static_cast<std::streamsize>(text.size()));
   if (stream.bad()) return std::unexpected(problem(path.string(), "cannot be read"));
@@ -129,7 +129,7 @@ class Loader {
     std::error_code error;
     const auto mode = fs::status(file, error).permissions();
     if (error || (mode & fs::perms::others_read) == fs::perms::none || !find_scalar(tree, {}, is_password)) return;
-    result_.complaints.push_back({.severity = Severity::kWarning, .wrong = "holds passwords and can be read by every user of this machine", .right = "chmod o-r", .where = file.string()});
+    result_.complaints.push_back({.severity = Severity::kWarning, .wrong = "contains passwords and is world-readable", .right = "restrict it with chmod o-r", .where = file.string()});
   }
 
   void warn_of_sample_values() {
@@ -138,8 +138,8 @@ class Loader {
     const auto origin = result_.origins.find(*path);
     result_.complaints.push_back({.severity = Severity::kWarning,
                                   .path = *path,
-                                  .wrong = "still has the text of the sample",
-                                  .right = "replace it: everybody knows it",
+                                  .wrong = "still has the placeholder from the sample file",
+                                  .right = "replace it, because the placeholder is public",
                                   .where = origin == result_.origins.end() ? std::string() : origin->second});
   }
 
@@ -192,7 +192,7 @@ void part_stores(Loaded& loaded, std::string_view moved_to) {
   auto present = sections_in(loaded.raw);
   if (next.empty() || present.size() > 2) return;
   if (std::erase(present, next) == 0) {
-    loaded.complaints.push_back({.severity = Severity::kWarning, .path = std::string(kNextStore), .value = next, .wrong = "names no section of a store in this configuration"});
+    loaded.complaints.push_back({.severity = Severity::kWarning, .path = std::string(kNextStore), .value = next, .wrong = "does not name a store section of this configuration"});
     return;
   }
   loaded.raw.erase(kNextStore);

@@ -24,12 +24,12 @@ constexpr std::array kLockedNames{"callbacks",        "pre_promote",      "befor
                                   "config_file",      "data_directory",   "external_pid_file",
                                   "log_directory",    "log_filename",     "extension_control_path",
                                   "extension_destdir"};
-// Also of settings that later versions and extensions bring.
+// The suffixes also cover parameters that later versions and extensions add.
 constexpr std::array kLockedEndings{"_command", "_library", "_libraries", "_library_path"};
 
 bool names_a_program(std::string_view key, const boost::json::value& value) {
   const std::string name = model::lower(std::string(model::without_outer_blanks(key)));
-  // A method without a section runs its own name.
+  // A method without a section runs its own name as the command.
   const bool is_replica_method =
       (value.is_object() && value.get_object().contains("command")) ||
       (name.starts_with("create_replica_method") && value != boost::json::array{"basebackup"});
@@ -63,8 +63,8 @@ Commands take_commands(boost::json::object& document) {
 Complaint locked(Severity severity, const std::string& path) {
   return {.severity = severity,
           .path = path,
-          .wrong = "has no effect there, because of matriarch.lock_commands",
-          .right = "set it in the file of each node instead",
+          .wrong = "has no effect here, because matriarch.lock_commands is set",
+          .right = "set it in each node's configuration file instead",
           .where = "dynamic configuration"};
 }
 

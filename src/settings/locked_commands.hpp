@@ -1,4 +1,4 @@
-// `matriarch.lock_commands`: what names a program or a library counts only in a node's own file.
+// With `matriarch.lock_commands`, a key that names a program or a library takes effect only in a node's own file.
 #pragma once
 
 #include <boost/json.hpp>
@@ -7,10 +7,10 @@
 
 namespace matriarch::settings {
 
-// The dynamic document without such keys, and a warning for each.
+// Returns the dynamic configuration without such keys, and adds a warning for each.
 boost::json::object without_commands(boost::json::object document, Complaints& complaints);
 
-// An error for each that a change adds or alters. Taking one out is allowed.
+// Returns an error for each such key that a change adds or alters. Removing one is allowed.
 Complaints refuse_commands(const boost::json::object& before, const boost::json::object& after);
 
 }  // namespace matriarch::settings

@@ -62,7 +62,7 @@ class OptionList {
 
   void add_pair(std::string_view name, const json::value& value) {
     if (value.is_structured()) {
-      parsed_.errors.push_back(fmt::format("Error when parsing {} key-value option {}: its value is a {}, not a text", tool_.name,
+      parsed_.errors.push_back(fmt::format("Error when parsing {} key-value option {}: its value is a {}, not a string", tool_.name,
                                            name, value.is_array() ? "list" : "mapping"));
     } else if (value.is_bool()) {
       if (value.get_bool()) add_word(name);

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::uint16_t kPgBouncerPort = 6432;
 
-// As net::hash_password() makes them: 24 characters of salt, 44 of key.
+// The format of net::hash_password(): 24 characters of salt and 44 of key.
 bool is_whole_hash(std::string_view hash) {
   constexpr std::string_view kHead = "$scrypt$ln=14,r=8,p=5$";
   if (!hash.starts_with(kHead)) return false;
@@ -32,9 +32,9 @@ model::ApiUser read_api_user(Reader user) {
   const std::string role = user.word("role", "viewer", {"viewer", "operator", "admin"});
   const std::string hash = user.password("password");
   if (!hash.starts_with("$scrypt$") || std::count(hash.begin(), hash.end(), '$') != 4)
-    user.wrong("password", "is no hash", "expected what `matriarch hash-password` prints, in quotes");
-  else if (!is_whole_hash(hash))  // no reason to keep a node from starting
-    user.warn("password", "is a hash that was cut or changed, so this user cannot log in",
+    user.wrong("password", "is not a password hash", "expected the output of `matriarch hash-password`, in quotes");
+  else if (!is_whole_hash(hash))  // only a warning: the node can still start
+    user.warn("password", "is a truncated or altered hash, so this user cannot log in",
               "copy the whole line that `matriarch hash-password` prints");
   if (role == "admin") return {ApiRole::kAdmin, hash};
   return {role == "operator" ? ApiRole::kOperator : ApiRole::kViewer, hash};
@@ -44,14 +44,16 @@ void read_api_users(Reader users, model::RestSettings& restapi) {
   for (const auto& entry : users.object()) {
     const std::string name = entry.key();
     if (name.empty() || name.contains(':'))
-      users.wrong(name, "has a name that HTTP cannot carry", "expected one without a colon");
-    if (name == restapi.username) users.wrong(name, "is the user of restapi.authentication", "take another name");
+      users.wrong(name, "is not a valid user name for HTTP basic authentication",
+                  "the name must not be empty or contain a colon");
+    if (name == restapi.username)
+      users.wrong(name, "has the same name as restapi.authentication.username", "choose another name");
     restapi.users[name] = read_api_user(users.section(name));
   }
   if (restapi.users.empty() || !restapi.username.empty()) return;
   users.complaints().push_back({.path = users.where(),
-                                .wrong = "needs restapi.authentication",
-                                .right = "set that too: it is the login of the nodes among themselves"});
+                                .wrong = "requires restapi.authentication",
+                                .right = "set that too, because the nodes use it to authenticate to each other"});
 }
 
 void read_pgbouncer(Reader section, model::Settings& settings) {
@@ -61,7 +63,7 @@ void read_pgbouncer(Reader section, model::Settings& settings) {
   if (!section.has("hosts")) section.missing("hosts");
   for (const std::string& host : section.texts_or_commas("hosts")) {
     const auto address = parse_host_port(host, kPgBouncerPort);
-    if (!address) return section.wrong("hosts", "has something that is no address", "expected HOST or HOST:PORT");
+    if (!address) return section.wrong("hosts", "contains an invalid address", "expected HOST or HOST:PORT");
     settings.pgbouncer.hosts.push_back(*address);
   }
 }
@@ -81,12 +83,12 @@ void read_vip(Reader section, model::Settings& settings) {
   settings.vip = {.address = section.required_text("address"), .interface = section.required_text("interface")};
   if (!section.has("address")) return;
   if (!is_address_with_prefix(settings.vip.address))
-    return section.wrong("address", "is no IP address with the length of its prefix",
-                         "expected one like 10.0.0.100/24");
+    return section.wrong("address", "is not an IP address with a prefix length",
+                         "expected a value such as 10.0.0.100/24");
   const auto listens = split_list(settings.postgresql.listen_addresses);
   const char* all = !settings.vip.address.contains(':') ? "0.0.0.0" : "::";
   if (std::ranges::none_of(listens, [&](const auto& host) { return host == "*" || host == all; }))
-    section.warn("address", "is not among those that PostgreSQL listens on", "set postgresql.listen to '*:PORT'");
+    section.warn("address", "is not an address that PostgreSQL listens on", "set postgresql.listen to '*:PORT'");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// What stands below `matriarch` in a node's file and depends on other keys: users, poolers, the virtual IP.
+// The keys below `matriarch` in a node's file that depend on other keys: users, poolers and the virtual IP.
 #pragma once
 
 #include <boost/json.hpp>

@@ -44,8 +44,8 @@ bool is_scalar(const std::string& path, std::string_view name, const json::value
   const std::string full = fmt::format("{}.{}", path, name);
   complaints.push_back({.path = full,
                         .value = shown_value(full, value),
-                        .wrong = fmt::format("is a {}, but a setting has one value", value.is_array() ? "list" : "mapping"),
-                        .right = "expected text, a number or a boolean"});
+                        .wrong = fmt::format("is a {}, but a parameter takes a single value", value.is_array() ? "list" : "mapping"),
+                        .right = "expected a string, a number or a boolean"});
   return false;
 }
 
@@ -53,7 +53,7 @@ std::string nearest_setting(std::string_view name) {
   std::vector<std::string> names;
   for (const model::Guc& guc : model::known_gucs()) names.emplace_back(guc.name);
   const auto near = nearest(lower_case(name), names);
-  return near ? fmt::format("did you mean {}?", *near) : "a setting of your own server belongs into postgresql.parameters of each node's file";
+  return near ? fmt::format("did you mean {}?", *near) : "if only your own build of PostgreSQL has this parameter, set it in postgresql.parameters of each node's file";
 }
 
 }  // namespace
@@ -89,7 +89,7 @@ void overlay_dynamic(Parameters& parameters, const json::object& values, const s
       complaints.push_back({.severity = Severity::kWarning,
                             .path = fmt::format("{}.{}", path, std::string_view(name)),
                             .wrong = "has no effect",
-                            .right = "it follows from postgresql.listen and scope of each node"});
+                            .right = "it is derived from each node's postgresql.listen and scope"});
     } else if (const auto text = accepted(*row, value)) {
       parameters.set(row->name, *text);
     } else if (!value.is_null()) {
@@ -111,7 +111,7 @@ void overlay_local(Parameters& parameters, const json::object& values, const std
       complaints.push_back({.severity = Severity::kWarning,
                             .path = fmt::format("{}.{}", path, std::string_view(name)),
                             .wrong = "has no effect",
-                            .right = "all nodes must agree on it: set it in the dynamic configuration"});
+                            .right = "it must be the same on all nodes: set it in the dynamic configuration"});
     } else if (value.is_null()) {
       parameters.remove(name);
     } else {
@@ -130,7 +130,7 @@ void check_for_postgresql(const json::object& values, const std::string& path, C
     if (!is_new && first->second.second != text) {
       complaints.push_back({.severity = Severity::kWarning,
                             .path = full,
-                            .wrong = fmt::format("is the same setting as {}, with another value", first->second.first),
+                            .wrong = fmt::format("is the same parameter as {}, but has another value", first->second.first),
                             .right = "remove one of the two"});
     }
     const auto refused = model::why_refused(name, text);

@@ -11,7 +11,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// "~/pg", "~postgres/pg"; a user who is not known leaves the text as it is.
+// Expands "~/pg" and "~postgres/pg". The text is returned unchanged if the user is unknown.
 std::string with_home(std::string_view written) {
   if (!written.starts_with('~')) return std::string(written);
   const auto slash = written.find('/');

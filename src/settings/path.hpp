@@ -1,4 +1,4 @@
-// Paths as people write them.
+// Expands paths as users write them.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@ namespace matriarch::settings {
 
 std::string home_directory();
 
-// "~/pg" and "data/pg/" become absolute paths without a slash at their end: a relative one counts from where the
-// program was started. Links and ".." stay as they are. Empty stays empty.
+// Turns "~/pg" and "data/pg/" into absolute paths without a trailing slash. A relative path is resolved from the
+// directory in which the program was started. Links and ".." are not resolved, and an empty path stays empty.
 std::string whole_path(std::string_view written);
 
 }  // namespace matriarch::settings

@@ -41,7 +41,7 @@ model::Options read_options(Reader& reader, std::string_view key, const Tool& to
 
 model::Credentials read_credentials(Reader reader) {
   model::Credentials credentials{.username = reader.text("username"), .password = reader.password("password")};
-  if (credentials.password.find('\n') != std::string::npos) reader.warn("password", "has a line end in it, which no password file of PostgreSQL can hold");
+  if (credentials.password.find('\n') != std::string::npos) reader.warn("password", "contains a line break, which a PostgreSQL password file cannot hold");
   if (reader.has("next_password")) credentials.other["next_password"] = reader.password("next_password");
   for (const std::string_view key : kConnectionKeys) {
     if (reader.has(key)) credentials.other[std::string(key)] = key == "sslpassword" ? reader.password(key) : reader.text(key);
@@ -148,7 +148,7 @@ void read_addresses(Reader& reader, bool required, model::PostgresSettings& sett
   settings.connect_address = {.host = local_host(settings.listen_addresses), .port = settings.port};
   if (const auto address = reader.address("connect_address", settings.port)) settings.connect_address = *address;
   const auto* proxy = reader.find("proxy_address");  // only published: no reason not to start
-  if (proxy && proxy->is_string() && proxy->get_string().find("://") != boost::json::string::npos) reader.warn("proxy_address", "is a URL, and is left out", "expected HOST:PORT");
+  if (proxy && proxy->is_string() && proxy->get_string().find("://") != boost::json::string::npos) reader.warn("proxy_address", "is a URL and is ignored", "expected HOST:PORT");
   else settings.proxy_address = reader.address("proxy_address", 5432);
 }
 

@@ -89,7 +89,7 @@ std::string Reader::path(std::string_view key, std::string_view fallback) {
 std::string Reader::password(std::string_view key) {
   std::string password = text(key);
   const std::size_t end = password.find_last_not_of("\r\n") + 1;
-  if (end < password.size()) warn(key, "ends with a line end, which is left out");
+  if (end < password.size()) warn(key, "ends with a line break, which is removed");
   password.resize(end);
   return password;
 }
@@ -103,7 +103,7 @@ bool Reader::flag(std::string_view key, bool fallback) {
     return fallback;
   }
   if (value->is_string() && !*parsed) {
-    warn(key, "is text, read as false", "write false without quotes: Patroni takes every text for true");
+    warn(key, "is a string, and is read as false", "write false without quotes, because Patroni reads any string as true");
   }
   return *parsed;
 }
@@ -127,8 +127,8 @@ std::int64_t Reader::number_from(std::string_view key, std::int64_t fallback, st
   const json::value* value = find(key);
   const auto parsed = value == nullptr ? std::nullopt : parse_int(*value, unit);
   if (parsed && *parsed >= least) return std::min(*parsed, enough);
-  const std::string_view units = unit.empty() ? "" : unit == "s" ? ", of seconds or with a unit: s, min, h, d" : ", of megabytes or with a unit: MB, GB, TB";
-  const char* what = parsed ? "is out of range" : unit.empty() ? "is not an integer" : unit == "s" ? "is not a time" : "is not a size";
+  const std::string_view units = unit.empty() ? "" : unit == "s" ? ", in seconds or with a unit: s, min, h, d" : ", in megabytes or with a unit: MB, GB, TB";
+  const char* what = parsed ? "is out of range" : unit.empty() ? "is not an integer" : unit == "s" ? "is not a valid duration" : "is not a valid size";
   if (value != nullptr) wrong(key, what, fmt::format("expected a whole number of at least {}{}", least, units));
   return fallback;
 }
@@ -140,7 +140,7 @@ model::Milliseconds Reader::duration(std::string_view key, model::Milliseconds f
   const std::string right = fmt::format("expected seconds, or a number with a unit, from {} to {}", seconds_text(least), seconds_text(most));
   const auto seconds = parse_real(*value, "s");
   if (!seconds) {
-    wrong(key, "is not a time", right);
+    wrong(key, "is not a valid duration", right);
     return fallback;
   }
   if (!(*seconds * 1000 >= static_cast<double>(least.count()) && *seconds * 1000 <= static_cast<double>(most.count()))) {
@@ -203,7 +203,7 @@ std::string Reader::word(std::string_view key, std::string_view fallback, const 
   if (value == nullptr) return std::string(fallback);
   const std::string found = lower_case(model::comparison_text(*value));
   if (std::find(words.begin(), words.end(), found) != words.end()) return found;
-  wrong(key, "is not known", fmt::format("expected one of {}", fmt::join(words, ", ")));
+  wrong(key, "is not a recognized value", fmt::format("expected one of {}", fmt::join(words, ", ")));
   complaints_->back().about = Complaint::About::kChoiceOfWords;
   return std::string(fallback);
 }

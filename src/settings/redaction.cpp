@@ -11,7 +11,8 @@
 namespace matriarch::settings {
 namespace {
 
-// What only may hold a secret, as a command does, is not looked for when it is as short as "true" or "operator".
+// A value that only might hold a secret, such as a command, is not searched for if it is as short as "true" or
+// "operator".
 constexpr std::size_t kShortestSuspect = 9;
 
 using Ranges = std::vector<std::pair<std::size_t, std::size_t>>;  // from, to; they may overlap
@@ -45,13 +46,13 @@ void Redaction::learn(const boost::json::value& tree, const std::string& path) {
   }
 }
 
-// All is marked before anything is replaced: secrets may overlap.
+// All ranges are marked before any is replaced, because secrets may overlap.
 std::string Redaction::of_text(std::string text) const {
   Ranges hidden;
   hide_quoted_passwords(text, hidden);
   for (const auto& secret : secrets_) {
     for (auto at = text.find(secret); at != std::string::npos; at = text.find(secret, at + 1)) {
-      // The password "password" must not hide the name by which another one is found.
+      // If the password is "password", masking it must not expose another password after "password=".
       const bool is_a_name = text.compare(at + secret.size(), 1, "=") == 0;
       hidden.emplace_back(at, is_a_name ? text.find('\n', at + secret.size()) : at + secret.size());
     }

@@ -1,4 +1,5 @@
-// Takes secrets out of what leaves the site: by their look, and by their value wherever it stands.
+// Removes secrets from a report that leaves the user's installation. They are found by their syntax, and by their value
+// wherever it occurs.
 #pragma once
 
 #include <boost/json.hpp>
@@ -10,12 +11,12 @@ namespace matriarch::settings {
 
 class Redaction {
  public:
-  // The secret values of a local or dynamic configuration.
+  // Collects the secret values of a local or dynamic configuration.
   void learn(const boost::json::value& tree, const std::string& path = {});
 
-  // Also takes out what follows PASSWORD in SQL, which a server logs when a statement fails, or in YAML.
+  // Also removes what follows PASSWORD in YAML, and in SQL, which a server logs when a statement fails.
   std::string of_text(std::string text) const;
-  // The same for each string in it.
+  // Applies of_text() to each string in the document.
   boost::json::value of_document(boost::json::value document) const;
 
  private:

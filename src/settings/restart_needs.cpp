@@ -11,7 +11,7 @@
 namespace matriarch::settings {
 namespace {
 
-// Those of the context "postmaster" (`postgres --describe-config`), in versions 13 to 19.
+// The parameters whose context is "postmaster" (`postgres --describe-config`) in versions 13 to 19.
 constexpr std::string_view kReadAtStart[] = {"archive_mode",
                                              "autovacuum_freeze_max_age",
                                              "autovacuum_multixact_freeze_max_age",
@@ -96,7 +96,7 @@ std::optional<std::string> restart_condition(std::string_view parameter) {
   for (const char* known : {"pg_stat_statements.", "pg_prewarm.", "auto_explain.", "plpgsql."}) {
     if (name.starts_with(known)) return std::nullopt;
   }
-  if (name.contains('.')) return "only if its extension demands one";
+  if (name.contains('.')) return "only if its extension requires one";
   return std::nullopt;
 }
 

@@ -9,7 +9,8 @@
 
 namespace matriarch::settings {
 
-// Nothing if a reload is enough, and "" if a restart is always needed. Any other text says when it is needed.
+// Returns nothing if a reload is enough, and "" if a restart is always needed. Any other text says when a restart is
+// needed.
 std::optional<std::string> restart_condition(std::string_view parameter);
 
 // The settings that this change of the dynamic configuration touches and that need a restart, each with its condition.

@@ -1,4 +1,4 @@
-// The text of a YAML file as editors save it, and the causes of what a parser finds wrong in it.
+// Decodes a YAML file as editors save it, and finds the likely causes of parser errors.
 #pragma once
 
 #include <expected>
@@ -8,32 +8,34 @@
 
 namespace matriarch::settings {
 
-// What is wrong in a text, and in which line (from 1; 0: in all of it).
+// An error in a text, with its line number (starting at 1; 0 means the whole text).
 struct TextMistake {
   int line = 0;
   std::string text;
   std::string remedy = {};
 };
 
-// The first control character, or the first bytes that are no UTF-8. For a text that is used as it is, without
-// conversion.
+// Finds the first control character or invalid UTF-8 sequence, in a text that is used without conversion.
 std::optional<TextMistake> find_mistake(std::string_view text);
 
-// Understands UTF-16, a byte-order mark, and the line ends of Windows and of old Macs. Control characters are refused.
+// Accepts UTF-16, a byte-order mark, and the line endings of Windows and classic Mac OS. Control characters are
+// refused.
 std::expected<std::string, TextMistake> read_saved_text(std::string_view bytes);
 
-// What an editor shows as a blank, or not at all, and YAML takes for a letter; the first one at or after `from`.
+// A character that an editor shows as a space or not at all, but that YAML treats as a letter. find_odd_blank() returns
+// the first one at or after `from`.
 struct OddBlank {
   std::size_t at = 0, size = 0;
   std::string_view name, escape;  // "a no-break space (U+00A0)", "\u00a0"
 };
 std::optional<OddBlank> find_odd_blank(std::string_view text, std::size_t from = 0);
 
-// A name or a path with something in it that a shell or an editor was to take away: quotes, a variable, an odd blank.
+// Detects a name or path that contains something that a shell or an editor should have removed: quotes, a variable, or
+// an unusual space.
 std::optional<std::string> why_not_meant_so(std::string_view text);
 
-// What may have led a YAML parser astray near this line: a tab or an odd blank where structure is meant, a value that
-// wants quotes.
+// The likely cause of a YAML error near this line: a tab or an unusual space in the structure, or a value that needs
+// quotes.
 std::optional<std::string> likely_cause(std::string_view text, int line);
 
 }  // namespace matriarch::settings

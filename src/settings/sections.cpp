@@ -36,7 +36,7 @@ void read_rest_addresses(Reader& reader, bool required, model::RestSettings& set
   if (listen && (host.empty() || host == "*" || host == "0.0.0.0" || host == "::")) {
     reader.complaints().push_back({.severity = Severity::kWarning,
                                    .path = reader.path_of("connect_address"),
-                                   .wrong = "is not defined, and other members cannot reach restapi.listen by its address",
+                                   .wrong = "is not defined, and other members cannot connect to the wildcard address in restapi.listen",
                                    .right = "set it to an address of this node"});
   }
 }
@@ -44,7 +44,7 @@ void read_rest_addresses(Reader& reader, bool required, model::RestSettings& set
 void check_client_verification(Reader& reader, const model::RestSettings& settings) {
   if (settings.verify_client == model::VerifyClient::kNone) return;
   if (!settings.tls.enabled()) reader.warn("verify_client", "has no effect without restapi.certfile: clients are not verified");
-  else if (settings.tls.cafile.empty()) reader.warn("verify_client", "accepts no certificate without restapi.cafile");
+  else if (settings.tls.cafile.empty()) reader.warn("verify_client", "rejects every client certificate, because restapi.cafile is not set");
 }
 
 bool is_level(std::string_view text) {
@@ -61,7 +61,7 @@ bool is_record_field(std::string_view name) {
 
 void warn_about_unknown_fields(Reader& reader, const model::LogSettings& settings) {
   const auto check = [&](std::string_view name) {
-    if (!is_record_field(name)) reader.warn("format", fmt::format("names the field {}, which no log record has", name));
+    if (!is_record_field(name)) reader.warn("format", fmt::format("contains the unknown field {}", name));
   };
   for (const auto& [field, name] : settings.fields) check(field);
   const std::string_view format = settings.format;
@@ -80,7 +80,7 @@ std::vector<std::pair<std::string, std::string>> read_fields(Reader& reader, con
     } else if (item.is_object() && item.get_object().size() == 1 && item.get_object().begin()->value().is_string()) {
       fields.emplace_back(item.get_object().begin()->key(), item.get_object().begin()->value().get_string());
     } else {
-      reader.warn("format", "has an item that is neither a name nor a mapping of one name to another; it is left out");
+      reader.warn("format", "has an item that is neither a field name nor a mapping of one name to another; the item is ignored");
     }
   }
   return fields;
@@ -102,11 +102,11 @@ void read_format(Reader& reader, model::LogSettings& settings) {
 
 void check_levels(Reader& reader, const std::string& level) {
   constexpr std::string_view kExpected = "expected one of DEBUG, INFO, WARN, WARNING, ERROR, FATAL, CRITICAL";
-  if (!is_level(level)) reader.wrong("level", "is not known", std::string(kExpected));
+  if (!is_level(level)) reader.wrong("level", "is not a recognized log level", std::string(kExpected));
   for (const auto& [name, single] : reader.mapping("loggers")) {
     if (is_level(single)) continue;
     reader.complaints().push_back(
-        {.path = fmt::format("{}.{}", reader.path_of("loggers"), name), .value = single, .wrong = "is not known", .right = std::string(kExpected)});
+        {.path = fmt::format("{}.{}", reader.path_of("loggers"), name), .value = single, .wrong = "is not a recognized log level", .right = std::string(kExpected)});
   }
 }
 
@@ -118,7 +118,7 @@ model::WatchdogMode read_watchdog_mode(Reader& reader) {
   if (mode == "automatic" || mode == "auto") return model::WatchdogMode::kAutomatic;
   if (mode == "required" || mode == "require") return model::WatchdogMode::kRequired;
   if (mode != "off" && mode != "disable" && mode != "disabled") {
-    reader.warn("mode", "is not known: the watchdog is off", "expected off, automatic or required");
+    reader.warn("mode", "is not a recognized mode, so the watchdog is disabled", "expected off, automatic or required");
   }
   return model::WatchdogMode::kOff;
 }
@@ -145,7 +145,7 @@ void warn_of_near_tags(Reader& reader) {
     const auto near = nearest(plain, known);
     constexpr std::size_t kShort = 8;  // "upstream" is no misspelt "nostream"
     if (!near || *near == std::string_view(name) || (near->size() <= kShort && *near != plain)) continue;
-    reader.warn(name, "is taken for a tag of your own and has no effect", fmt::format("did you mean {}?", *near));
+    reader.warn(name, "is treated as a custom tag and has no effect", fmt::format("did you mean {}?", *near));
   }
 }
 
@@ -162,7 +162,7 @@ void read_custom_method(Reader& bootstrap, model::BootstrapSettings& settings) {
   settings.command = reader.text("command");
   if (settings.command.empty()) {
     bootstrap.wrong("method", fmt::format("names a method without a command: {}.command is not defined", bootstrap.path_of(settings.method)),
-                    "an empty cluster in place of a restored one would be the worst outcome");
+                    "define it; Matriarch does not fall back to initdb, which would create an empty cluster");
     return;
   }
   settings.no_params = reader.flag("no_params");

@@ -73,13 +73,13 @@ void check_embedded(Reader& reader, const model::EmbeddedStoreSettings& settings
   if (host == "*" || host == "0.0.0.0" || host == "::" || (host.empty() && !is_raft)) {
     reader.complaints().push_back({.path = reader.path_of(is_raft ? "self_addr" : "advertise"),
                                    .wrong = "is not defined.",
-                                   .right = "the other nodes must know an address of this one: HOST or HOST:PORT"});
+                                   .right = "the other nodes need an address for this node: HOST or HOST:PORT"});
   }
   if (settings.data_dir.empty()) reader.missing("data_dir");
   if (!settings.peers.empty() && settings.secret.empty() && !settings.tls.enabled()) {
     reader.complaints().push_back({.path = reader.path_of(secret_key),
                                    .wrong = "is not defined.",
-                                   .right = "the nodes of the store prove to each other who they are: a secret common to all, or certificates"});
+                                   .right = "the store's nodes must authenticate each other: set the same secret on all nodes, or use certificates"});
   }
 }
 
@@ -89,8 +89,7 @@ void check_it_wants_to_be_alone(Reader& reader, const model::EmbeddedStoreSettin
   if (!has_credentials || reader.has("peers")) return;
   reader.complaints().push_back({.path = reader.path_of("peers"),
                                  .wrong = "is not defined.",
-                                 .right = "there are credentials for other nodes, but none is named: give the addresses of all nodes of the store "
-                                          "(peers: ['10.0.0.1:7400', ...]), or peers: [] for a cluster of this node alone"});
+                                 .right = "a secret or certificate is set, but no other node is listed: list all nodes of the store (peers: ['10.0.0.1:7400', ...]), or set peers: [] for a single-node cluster"});
 }
 
 void read_embedded(const json::value& section, const StoreContext& context, model::Settings& whole, Complaints& complaints) {
@@ -124,7 +123,7 @@ void read_raft(const json::value& section, const StoreContext& context, model::S
   Reader reader(&section, "raft", complaints);
   complaints.push_back({.severity = Severity::kWarning,
                         .path = "raft",
-                        .wrong = "is taken for the embedded store: Patroni's own Raft nodes cannot join it"});
+                        .wrong = "selects the embedded store, which Patroni's own Raft nodes cannot join"});
   auto& settings = whole.store.emplace<model::EmbeddedStoreSettings>();
   settings.data_dir = reader.path("data_dir", context.data_dir.empty() ? "" : context.data_dir + ".consensus");
   const auto self = reader.address("self_addr", 0);
@@ -173,7 +172,7 @@ void read_endpoints(Reader& reader, model::EtcdSettings& settings) {
   } else if (reader.has("host")) {
     if (const auto host = reader.address("host", port)) settings.hosts = {*host};
   } else if (settings.srv.empty()) {
-    reader.complaints().push_back({.path = reader.where(), .wrong = "has none of hosts, host, srv, url, proxy", .right = "name the endpoints of etcd"});
+    reader.complaints().push_back({.path = reader.where(), .wrong = "has none of hosts, host, srv, url, proxy", .right = "set one of them to the etcd endpoints"});
   }
 }
 
@@ -213,7 +212,7 @@ void read_access(Reader& reader, model::ZooKeeperSettings& settings) {
       std::transform(word.begin(), word.end(), word.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
       const auto* known = std::find_if(kPermissions.begin(), kPermissions.end(), [&](const auto& one) { return one.first == word; });
       if (known != kPermissions.end()) access.permissions |= known->second;
-      else rules.wrong(principal, fmt::format("has no permission {}", word), "expected CREATE, READ, WRITE, DELETE, ADMIN or ALL");
+      else rules.wrong(principal, fmt::format("contains the unknown permission {}", word), "expected CREATE, READ, WRITE, DELETE, ADMIN or ALL");
     }
     settings.access.push_back(std::move(access));
   }
@@ -273,7 +272,7 @@ void read_namespace(Reader& reader, const json::object& local, model::Kubernetes
   if (!outer || !outer->is_string() || outer->get_string() == settings.name_space) return;
   const std::string whole(outer->get_string());
   if (whole.empty() || whole.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos) return;
-  if (reader.has("namespace")) reader.warn("namespace", "does not count: the namespace at the top of the file does", "leave one of both");
+  if (reader.has("namespace")) reader.warn("namespace", "is overridden by the namespace at the top level of the file", "remove one of the two");
   settings.name_space = whole;
 }
 
@@ -289,7 +288,7 @@ void read_kubernetes(const json::object& local, model::Settings& whole, Complain
   for (const std::string& code : reader.texts_or_commas("retriable_http_codes")) {
     const auto number = parse_int(json::value(code));
     if (number && *number >= 400 && *number < 600) settings.retriable_codes.insert(static_cast<unsigned>(*number));
-    else reader.wrong("retriable_http_codes", "has something that is no code of an error", "expected numbers from 400 to 599");
+    else reader.wrong("retriable_http_codes", "contains a value that is not an HTTP error status", "expected numbers from 400 to 599");
   }
 }
 
@@ -350,13 +349,13 @@ void read_store(const json::object& local, const StoreContext& context, model::S
   if (present.empty()) {
     complaints.push_back({.wrong = fmt::format("Can not find suitable configuration of distributed configuration store. "
                                                "Available implementations: consul, embedded, etcd, etcd3, exhibitor, kubernetes, raft, zookeeper"),
-                          .right = "add the section of one",
+                          .right = "add a section for one of them",
                           .about = Complaint::About::kMissingStore});
     return;
   }
   if (present.size() > 1) {
     complaints.push_back({.wrong = fmt::format("the configuration names {} stores: {}", present.size(), fmt::join(present, ", ")),
-                          .right = "leave exactly one section: each would make a cluster of its own"});
+                          .right = "keep exactly one section, because each store would hold a separate cluster"});
     return;
   }
   const std::string_view name = present.front();

@@ -136,9 +136,9 @@ class Checker {
     const auto gucs = model::known_gucs();
     const bool may_be_meant = parent.empty() || parent == "postgresql";
     if (may_be_meant && std::any_of(gucs.begin(), gucs.end(), [&](const model::Guc& guc) { return guc.name == name; })) {
-      right = fmt::format("a setting of PostgreSQL stands below postgresql.parameters: {}postgresql.parameters.{}", check_.prefix, name);
+      right = fmt::format("PostgreSQL parameters belong under postgresql.parameters: {}postgresql.parameters.{}", check_.prefix, name);
     } else if (path.starts_with("matriarch.") && find_key(local_keys(), path)) {
-      right = "it belongs in each node's own file";
+      right = "it belongs in each node's configuration file";
     } else if (path.starts_with("matriarch.") && find_key(dynamic_keys(), path)) {
       right = "it belongs in the dynamic configuration: set it with edit-config";
     } else if (const auto near = nearest(name, names_below(check_.keys, parent))) {

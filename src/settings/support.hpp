@@ -28,7 +28,7 @@ struct KeyCheck {
 // Complaints about the keys of a tree: unknown ones with the nearest known name, refused ones, ones without effect.
 void check_keys(const boost::json::object& tree, const KeyCheck& check, Complaints& complaints);
 
-inline constexpr std::string_view kWaitsForRestart = "the old value stays in force until the service is restarted";
+inline constexpr std::string_view kWaitsForRestart = "the old value remains in effect until the service is restarted";
 // A tree that was read again keeps what takes effect only when the agent starts; a warning tells of each key that changed.
 void keep_until_restart(const boost::json::object& running, boost::json::object& read_again, Complaints& complaints);
 

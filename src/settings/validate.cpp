@@ -138,7 +138,7 @@ bool is_left_empty(const json::value& value) { return value.is_null() || (value.
 void excuse(Complaints& complaints, std::size_t from) {
   for (Complaint& complaint : std::span(complaints).subspan(from)) {
     complaint.severity = Severity::kWarning;
-    complaint.right = "only a warning: the node starts with that";
+    complaint.right = "this is only a warning, and the node will start";
   }
 }
 

@@ -15,7 +15,7 @@ constexpr std::size_t kMostChanges = 50;
 
 using BeforeAndAfter = std::map<std::string, std::array<boost::json::value, 2>>;
 
-// But for those that the other side has too.
+// Skips the leaves that `other` has with the same value.
 void note_leaves(const boost::json::object& tree, const boost::json::object& other, const std::string& above,
                  std::size_t side, BeforeAndAfter& leaves) {
   for (const auto& entry : tree) {
@@ -35,7 +35,7 @@ std::string shown_or_none(const std::string& path, const boost::json::value& val
   return value.is_null() ? "(none)" : shown_value(path, value);
 }
 
-// Long values are cut, so of two lists only the part that differs is shown.
+// Long values are truncated, so only the differing part of two lists is shown.
 std::string change_text(const std::string& path, const boost::json::value& before, const boost::json::value& after) {
   if (!before.is_array() || !after.is_array()) return shown_or_none(path, before) + " -> " + shown_or_none(path, after);
   boost::json::array from = before.get_array(), to = after.get_array();

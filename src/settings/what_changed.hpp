@@ -1,4 +1,4 @@
-// The difference of two dynamic documents, for the record of changes.
+// The difference between two versions of the dynamic configuration, for the history of changes.
 #pragma once
 
 #include <boost/json.hpp>

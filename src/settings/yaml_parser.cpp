@@ -73,19 +73,19 @@ class Builder : public YAML::EventHandler {
   explicit Builder(std::string_view name) : name_(name) {}
 
   void OnDocumentStart(const YAML::Mark& mark) override {
-    if (++documents_ > 1) refuse(mark, "holds more than one document");
+    if (++documents_ > 1) refuse(mark, "contains more than one YAML document");
   }
   void OnDocumentEnd() override {}
 
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     // yaml-cpp takes a last line without a colon for a key, and gives it a null at the key's own place.
-    if (!stack_.empty() && stack_.back().key && stack_.back().key_at == mark.pos) refuse(mark, "has a line that is no `key: value`");
+    if (!stack_.empty() && stack_.back().key && stack_.back().key_at == mark.pos) refuse(mark, "has a line that is not of the form `key: value`");
     add(mark, anchor, nullptr, {}, "null");
   }
 
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     const auto found = anchors_.find(anchor);
-    if (found == anchors_.end()) refuse(mark, "has an alias to a value that contains it");
+    if (found == anchors_.end()) refuse(mark, "has a recursive alias");
     check(mark, found->second.weight);
     const json::value& value = found->second.value;
     add(mark, 0, value, found->second.weight, value.is_string() ? std::string(value.get_string()) : json::serialize(value));
@@ -127,7 +127,7 @@ class Builder : public YAML::EventHandler {
     if (!odd) return;
     const auto colon = text.find(':');
     const bool follows_colon = colon != std::string_view::npos && find_odd_blank(text, colon).value_or(OddBlank{}).at == colon + 1;
-    if (odd->at == 0 || follows_colon || expects_key()) refuse(mark, fmt::format("has {} where YAML wants an ordinary blank", odd->name));
+    if (odd->at == 0 || follows_colon || expects_key()) refuse(mark, fmt::format("has {} where YAML requires an ordinary space", odd->name));
   }
 
   bool expects_key() const { return !stack_.empty() && stack_.back().is_map && !stack_.back().key; }
@@ -135,8 +135,8 @@ class Builder : public YAML::EventHandler {
   void check(const YAML::Mark& mark, const Weight& weight) {
     values_ += weight.values;
     text_ += weight.text;
-    if (values_ > kMostValues) refuse(mark, fmt::format("has more than {} values, aliases expanded", kMostValues));
-    if (text_ > kMostExpandedText) refuse(mark, "is too long, aliases expanded");
+    if (values_ > kMostValues) refuse(mark, fmt::format("has more than {} values after aliases are expanded", kMostValues));
+    if (text_ > kMostExpandedText) refuse(mark, "is too long after aliases are expanded");
     if (stack_.size() + weight.depth > kDeepest) refuse(mark, fmt::format("is nested deeper than {} levels", kDeepest));
   }
 
@@ -145,7 +145,7 @@ class Builder : public YAML::EventHandler {
     if (tag == "?") {
       const ScalarKind kind = kind_of_plain(text);
       if (kind == ScalarKind::kValue || kind == ScalarKind::kMerge) {
-        refuse(mark, fmt::format("has a bare {}, which means nothing here: put it in quotes", text));
+        refuse(mark, fmt::format("has an unquoted {}, which is not valid here: put it in quotes", text));
       }
       return resolve_plain(text);
     }
@@ -156,7 +156,7 @@ class Builder : public YAML::EventHandler {
     const auto found = kTags.find(tag);
     if (found == kTags.end()) refuse(mark, "has a tag that is not supported");
     const auto value = resolve_as(found->second, text);
-    if (!value) refuse(mark, "has a value that does not fit its tag");
+    if (!value) refuse(mark, "has a value that does not match its tag");
     return *value;
   }
 
@@ -222,7 +222,7 @@ class Builder : public YAML::EventHandler {
     if (!frame.given.emplace(key).second) {
       document_.warnings.push_back({.severity = Severity::kWarning,
                                     .path = path,
-                                    .wrong = "is given twice; the last one counts",
+                                    .wrong = "appears twice; the last value is used",
                                     .where = fmt::format("{}:{}", name_, mark.line + 1)});
     }
     remember_line(path, mark);
