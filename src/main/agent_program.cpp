@@ -164,13 +164,13 @@ class AgentProgram {
   std::optional<std::string> connect_guardian() {
     runtime::GuardianPlace place{.run_directory = run_directory_, .data_directory = settings_->postgresql.data_dir, .member = settings_->name.text};
     auto client = runtime::GuardianClient::open(keeping_.executor(), std::move(place));
-    if (!client) return "no guardian: " + client.error();
+    if (!client) return "could not connect to the guardian: " + client.error();
     guardian_ = std::move(*client);
     auto last_resort = guardian::LastResort::watch(run_directory_, settings_->postgresql.data_dir);
-    if (!last_resort) return "no guardian: " + last_resort.error().message();
+    if (!last_resort) return "could not connect to the guardian: " + last_resort.error().message();
     back_up_guardian(std::move(*last_resort));
     auto postmaster = runtime::GuardedPostmaster::open(main_.get_executor(), run_directory_);
-    if (!postmaster) return "no guardian: " + postmaster.error();
+    if (!postmaster) return "could not connect to the guardian: " + postmaster.error();
     postmaster_ = std::move(*postmaster);
     launcher_ = std::make_unique<GuardedLauncher>(*postmaster_);
     postgres::TemporaryFile::keep_in(run_directory_);
@@ -251,14 +251,14 @@ class AgentProgram {
   void show_card() {
     if (run_directory_ == settings_->postgresql.data_dir + ".run") return;
     const auto written = host::write_card(run_directory_, *configuration_.settings());
-    if (!written) journal_.log(Level::kWarning, "ordinary users of this host cannot look at the cluster: " + written.error());
+    if (!written) journal_.log(Level::kWarning, "unprivileged users on this host will not be able to view the cluster: " + written.error());
   }
 
   // On the API's thread, so that Kubernetes never keeps the agent from its work.
   void open_signpost() {
     if (!settings_->signpost) return;
     const auto client = kubernetes_client_settings(*settings_->signpost, settings_->dynamic.timing.ttl);
-    if (!client) return journal_.log(Level::kError, "Kubernetes is not told who leads: " + client.error());
+    if (!client) return journal_.log(Level::kError, "cannot publish the primary to Kubernetes: " + client.error());
     const auto leads = [this] { return board_.lease().holds(main_clock_.now()); };
     const auto report = [this](std::string text) { journal_.log(Level::kWarning, std::move(text)); };
     signpost_ = std::make_shared<store::kubernetes::Signpost>(api_loop_.executor(), *client, kubernetes_place(*settings_, *settings_->signpost), leads, report);
@@ -281,7 +281,7 @@ class AgentProgram {
     for (asio::steady_timer rest(api_loop_.executor());;) {
       auto command = follower;
       const auto ended = co_await postgres::run_child(threads, std::move(command), postgres::kNever);
-      if (!ended || !ended->success()) journal_.log(Level::kWarning, "the follower of the chart's values " + (ended ? ended->describe() : ended.error()));
+      if (!ended || !ended->success()) journal_.log(Level::kWarning, "the process that applies the Helm chart's values " + (ended ? ended->describe() : ended.error()));
       rest.expires_after(std::chrono::seconds(5));
       co_await rest.async_wait(asio::use_awaitable);
     }
@@ -300,7 +300,7 @@ class AgentProgram {
     report.emplace("probes", boost::json::object()).first->value().as_object()["renewal_unfinished"] = unfinished_renewal_;
     boost::json::array& of_values = report["probes"].as_object()["values_not_applied"].emplace_array();
     if (const std::string trouble = is_in_pod() ? pod::trouble_with_values() : ""; !trouble.empty())
-      of_values.push_back(boost::json::object{{"says", "cannot follow the values: " + trouble}});
+      of_values.push_back(boost::json::object{{"says", "cannot apply the Helm chart's values: " + trouble}});
     if (const auto seen = steps_->other_site()) report.emplace("inventory", boost::json::object()).first->value().as_object()["other_site"] = model::encode(*seen);
     if (const std::string& file = configuration_.source().path; !file.empty()) report["configuration_file"] = file;
     co_return report;
@@ -311,10 +311,10 @@ class AgentProgram {
     if (!agent_) co_return "this member is held for a restore or an upgrade";
     const auto before = configuration_.settings();
     agent_->request_reload();
-    if (configuration_.settings() == before) co_return "its configuration has a mistake and was not reloaded: see its log";
+    if (configuration_.settings() == before) co_return "its configuration has an error and was not reloaded: see its log";
     const model::Instant deadline = main_clock_.now() + std::chrono::seconds(15);
     while (!board_.latest() || board_.latest()->seen.settings != configuration_.settings()) {
-      if (main_clock_.now() > deadline) co_return "its agent does not take the new settings: see its log";
+      if (main_clock_.now() > deadline) co_return "its agent did not apply the new settings in time: see its log";
       co_await main_clock_.sleep_until(main_clock_.now() + std::chrono::milliseconds(10));
     }
     co_return "";
@@ -322,7 +322,7 @@ class AgentProgram {
 
   asio::awaitable<void> reload_store() {
     const std::string failure = co_await reload_own_store(run_directory_);
-    if (!failure.empty()) journal_.log(Level::kWarning, "the store keeps the secrets that it has: " + failure);
+    if (!failure.empty()) journal_.log(Level::kWarning, "the store could not reload its secrets and keeps the current ones: " + failure);
   }
 
   // From the store and not from a decision: a member that is held makes none.
@@ -341,8 +341,8 @@ class AgentProgram {
       const auto before = configuration_.settings();
       auto made = configuration_.make(std::move(document), reread);
       if (!made && reread) {
-        journal_.event("reload_refused", {{"reason", "the file has a mistake, the old settings stay in force: see this node's log"}});
-        rehearsal_->note_mistakes_in_file({"its file has a mistake, which its log names"});  // the line may hold a password
+        journal_.event("reload_refused", {{"reason", "the configuration file has an error, so the previous settings remain in effect: see this node's log"}});
+        rehearsal_->note_mistakes_in_file({"its configuration file has an error: see its log"});  // the line may hold a password
       }
       if (!made) return std::unexpected(made.error());
       for (const auto& adjustment : configuration_.take_new_adjustments()) journal_.log(Level::kWarning, adjustment);
@@ -438,7 +438,7 @@ class AgentProgram {
     asio::co_spawn(keeping_.executor(), keeper_->run(), [this](std::exception_ptr thrown) {
       if (thrown) {
         // Without a keeper the lease runs out; the guardian starts a new agent at once.
-        journal_.log(Level::kFatal, "the thread that renews the lease ended with an exception");
+        journal_.log(Level::kFatal, "the thread that renews the lease terminated with an exception");
         std::_Exit(1);
       }
       keeper_ended_ = true;
@@ -447,7 +447,7 @@ class AgentProgram {
     // Nothing the agent does can delay this: it runs beside the keeper.
     asio::co_spawn(keeping_.executor(), end_with_guardian(), [](std::exception_ptr) { std::_Exit(guardian::LastResort::kGuardianGone); });
     asio::co_spawn(main_, agent_->run(), [this](std::exception_ptr thrown, int code) {
-      if (thrown) journal_.log(Level::kFatal, "the agent ended with an exception");
+      if (thrown) journal_.log(Level::kFatal, "the agent terminated with an exception");
       exit_code_ = thrown ? 1 : code;
       if (!thrown && code != 0) runtime::leave_reason(run_directory_, "agent", agent_->reason_of_exit());
       agent_ended_ = true;
@@ -456,7 +456,7 @@ class AgentProgram {
     asio::co_spawn(main_, receive_signals(), asio::detached);
     keeping_.start(kKeeperPriority);
     api_loop_.start(0);
-    if (auto kept = system::keep_used_pages(); !kept) journal_.log(Level::kInfo, "the agent may be paged out: " + kept.error().message());
+    if (auto kept = system::keep_used_pages(); !kept) journal_.log(Level::kInfo, "could not lock the agent's memory, so it may be paged out: " + kept.error().message());
     (void)system::notify_service_manager("READY=1");
     run_main();
     history_.finish();
@@ -467,7 +467,7 @@ class AgentProgram {
 
   // Neither rules nor a lease: only the API, the steps of the operation, and a key that says so.
   int run_held() {
-    journal_.log(Level::kWarning, "this member is held for a restore or an upgrade: `matriarch status` tells how it goes on");
+    journal_.log(Level::kWarning, "this member is held for a restore or an upgrade: `matriarch status` shows the progress");
     inbox_.on_request([](const ports::Request&, const std::function<void(ports::Reply)>& answer) { answer({.status = 503, .text = "this member is held for a restore or an upgrade"}); });
     steps_->may_start(*postgres_, *guardian_);
     store_->records().on_change([this] { steps_->note_change_of_store(); });
@@ -486,7 +486,7 @@ class AgentProgram {
   // Nothing of PostgreSQL runs any more, so nobody has to wait for the end of the lease.
   asio::awaitable<void> end_with_guardian() {
     const auto fenced = co_await guardian_->guardian_lost();
-    journal_.log(Level::kError, fenced.may_still_write() ? "the guardian has died: this node ends" : "the guardian has died: PostgreSQL is stopped, and this node ends");
+    journal_.log(Level::kError, fenced.may_still_write() ? "the guardian has died: this node is shutting down" : "the guardian has died: PostgreSQL was stopped, and this node is shutting down");
     if (fenced.may_still_write() || keeper_->state().outcome != model::LeaseOutcome::kHeld) co_return;
     const auto patience = std::make_shared<asio::steady_timer>(keeping_.executor(), guardian::LastResort::kFarewell);
     keeper_->release([patience] { patience->cancel(); });
@@ -499,7 +499,7 @@ class AgentProgram {
     try {
       main_.run();
     } catch (const std::exception& error) {
-      journal_.log(Level::kFatal, std::string("the agent ends: ") + error.what());
+      journal_.log(Level::kFatal, std::string("the agent is terminating: ") + error.what());
       runtime::leave_reason(run_directory_, "agent", error.what());
       journal_.finish(std::chrono::milliseconds(100));
       std::_Exit(1);
@@ -509,7 +509,7 @@ class AgentProgram {
   // For an upgrade of the package. The guardian starts the next agent at once, which resumes the lease; but it ends what this one has left running.
   void begin_anew_if_idle() {
     if ((agent_ && !agent_->is_idle()) || !steps_->is_idle()) return;
-    journal_.log(Level::kInfo, "the agent begins anew, as asked; PostgreSQL goes on");
+    journal_.log(Level::kInfo, "restarting the agent as requested; PostgreSQL keeps running");
     history_.finish();
     journal_.finish(std::chrono::milliseconds(50));
     std::_Exit(0);

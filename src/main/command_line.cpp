@@ -24,13 +24,13 @@ std::expected<std::string, std::string> in_full(const std::string& word) {
     if (option == name) return word;
     if (option.starts_with(name)) meant.push_back(option);
   }
-  if (meant.size() > 1) return std::unexpected(fmt::format("{} may mean {}", name, fmt::join(meant, " or ")));
+  if (meant.size() > 1) return std::unexpected(fmt::format("option {} is ambiguous: it could match {}", name, fmt::join(meant, " or ")));
   return meant.empty() ? word : std::string(meant.front()) + word.substr(name.size());
 }
 
 // What belongs to one mode is a mistake in another, not something to pass over.
 std::expected<void, std::string> check_companions(const ServiceRequest& request) {
-  const auto only_with = [](std::string_view option, std::string_view mode) { return std::unexpected(fmt::format("{} is for {}", option, mode)); };
+  const auto only_with = [](std::string_view option, std::string_view mode) { return std::unexpected(fmt::format("{} can only be used with {}", option, mode)); };
   if (request.mode != Mode::kValidate && request.ignores_listen_port) return only_with("--ignore-listen-port", "--validate-config");
   if (request.mode != Mode::kValidate && request.prints) return only_with("--print", "--validate-config");
   if (request.mode != Mode::kGenerate && !request.dsn.empty()) return only_with("--dsn", "--generate-config");
@@ -39,7 +39,7 @@ std::expected<void, std::string> check_companions(const ServiceRequest& request)
 }
 
 std::expected<Mode, std::string> mode_of(bool validate, bool sample, bool generate) {
-  if (validate + sample + generate > 1) return std::unexpected(std::string("--validate-config, --generate-sample-config and --generate-config exclude each other"));
+  if (validate + sample + generate > 1) return std::unexpected(std::string("--validate-config, --generate-sample-config and --generate-config are mutually exclusive"));
   if (validate) return Mode::kValidate;
   if (sample) return Mode::kGenerateSample;
   return generate ? Mode::kGenerate : Mode::kRun;

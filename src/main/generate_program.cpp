@@ -122,7 +122,7 @@ int generate_sample(const std::string& output) { return deliver(settings::sample
 int generate_configuration(const std::string& dsn, const std::string& output) {
   auto environment = process_environment();
   const auto conninfo = connection_words(dsn, environment);
-  if (!conninfo) return complain("--dsn: libpq cannot read this");
+  if (!conninfo) return complain("--dsn: invalid connection string");
   auto server = ask_server(*conninfo, postgres::AccessFiles::kInDataDirectory);
   if (!server) return complain(server.error());
   auto known = facts(environment);

@@ -16,8 +16,8 @@ constexpr int kBackUpPriority = 40;  // below the guardian's
 void back_up(const guardian::LastResort& last_resort, const char* program) {
   (void)system::request_realtime(kBackUpPriority);
   last_resort.back_up([program](guardian::LastResort::Outcome fenced) {
-    std::fprintf(stderr, "matriarch %s: the lease has ended and the guardian stands still; PostgreSQL %s\n", program,
-                 fenced.may_still_write() ? "has SIGKILL pending" : "was killed in its place");
+    std::fprintf(stderr, "matriarch %s: the lease has expired and the guardian is not responding; PostgreSQL %s\n", program,
+                 fenced.may_still_write() ? "has SIGKILL pending" : "was killed by this process instead");
   });
 }
 
@@ -26,8 +26,8 @@ void give_lease_back(const guardian::LastResort& last_resort, const std::string&
   const auto lease = last_resort.forfeit_lease();
   if (lease == 0) return;
   const auto revoked = consensus::admin::revoke_lease({.endpoint = net::UnixEndpoint{socket}, .patience = guardian::LastResort::kFarewell}, lease);
-  const std::string fate = revoked ? "given back" : "left to run out: " + revoked.error();
-  std::fprintf(stderr, "matriarch store: guardian and agent have died; PostgreSQL is stopped, and the lease %s\n", fate.c_str());
+  const std::string fate = revoked ? "was released" : "was left to expire: " + revoked.error();
+  std::fprintf(stderr, "matriarch store: the guardian and the agent have died; PostgreSQL was stopped, and the lease %s\n", fate.c_str());
 }
 
 }  // namespace

@@ -27,14 +27,15 @@ constexpr int kUsage = 64;  // sysexits.h
 constexpr int kCannot = 70;
 
 constexpr std::string_view kHelp =
-    "matriarch-guardian supervises the agent, the store and PostgreSQL of one node, and stops PostgreSQL before its lease\n"
-    "ends. It is started by `matriarch FILE`.\n"
-    "\n"
-    "  --job FD                        descriptor of a file that holds the job\n"
-    "  --inherit PAGE LISTENER FD...   descriptors of the guardian that this process was before; FD+ wants news\n"
-    "  --understands N                 exit code 0 if this program can take over from a guardian of generation N\n"
-    "  --copy-log FILE                 copy PostgreSQL's log from stdin to stderr, and keep its end in the file\n"
-    "  --copy-log FILE DIRECTORY BYTES the same into files of that total size, in place of stderr\n";
+    "matriarch-guardian supervises the agent, the store and PostgreSQL of one node, and stops PostgreSQL before the lease\n"
+    "expires. It is started by `matriarch FILE`, and its options are for internal use.\n\n"
+    "  --job FD                        read the description of the node from this file descriptor\n"
+    "  --inherit PAGE LISTENER FD...   descriptors inherited from the previous guardian; FD+ receives notifications\n"
+    "  --understands N                 exit with 0 if this program can replace a running guardian of generation N\n"
+    "  --copy-log FILE                 copy PostgreSQL's log from stdin to stderr, and keep its last lines in FILE\n"
+    "  --copy-log FILE DIRECTORY BYTES the same, but copy to files in DIRECTORY of at most BYTES in total\n\n"
+    "Examples:\n"
+    "  matriarch /etc/matriarch/orders.yml    start a node, and with it the guardian\n";
 
 int fail(int code, const std::string& why) {
   std::fprintf(stderr, "guardian: %s\n", why.c_str());
@@ -50,9 +51,9 @@ std::expected<int, std::string> parse_fd(std::string_view text) {
 std::expected<guardian::Job, std::string> read_job(int fd) {
   const os::Fd owner(fd);
   const auto text = os::read_file("/proc/self/fd/" + std::to_string(fd), guardian::kMaxRecordsSize);
-  if (!text) return std::unexpected("cannot read the job: " + text.error().message());
+  if (!text) return std::unexpected("cannot read the job description: " + text.error().message());
   auto job = guardian::parse_job(*text);
-  if (!job) return std::unexpected("the job is not understood: " + job.error());
+  if (!job) return std::unexpected("invalid job description: " + job.error());
   return job;
 }
 

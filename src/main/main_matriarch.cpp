@@ -25,46 +25,56 @@ using Words = std::vector<std::string>;
 void print_service_help(std::FILE* stream, const std::string& name) {
   const std::string text = fmt::format(
       "Service:\n"
-      "  {0} [FILE]               run a node with this configuration: a YAML file or a directory of them, or the\n"
-      "                                 variables PATRONI_* alone\n"
-      "    --form-new-cluster           with no embedded.peers: form a cluster of one although PGDATA is not empty\n"
+      "  {0} [FILE]               run a node; FILE is a YAML file or a directory of YAML files. Without FILE, the\n"
+      "                                 configuration comes from the PATRONI_* environment variables\n"
+      "    --form-new-cluster           form a single-node cluster although PGDATA is not empty (without embedded.peers)\n"
       "  {0} --validate-config [-i] [-p] [FILE]\n"
-      "                                 check a configuration, all complaints at once; exit code 1 if there are any\n"
-      "    -i, --ignore-listen-port     do not ask for free ports: the service is running\n"
-      "    -p, --print                  print the configuration as it was read, passwords included\n"
+      "                                 validate a configuration and report all problems; exit with 1 if it has errors\n"
+      "    -i, --ignore-listen-port     do not check that the ports are free; use this while the service is running\n"
+      "    -p, --print                  print the configuration as it was read, including passwords\n"
       "  {0} --generate-sample-config [FILE]\n"
-      "                                 write a commented sample\n"
+      "                                 write a sample configuration to FILE (default: standard output)\n"
       "  {0} --generate-config [--dsn DSN] [FILE]\n"
-      "                                 write a configuration for the PostgreSQL server that runs here\n",
+      "                                 write a configuration for the PostgreSQL server that is running on this host\n",
       name);
   std::fputs(text.c_str(), stream);
+}
+
+void print_service_examples(std::FILE* stream, const std::string& name) {
+  fmt::print(stream,
+             "\nExamples:\n"
+             "  {0} --validate-config -i /etc/matriarch/orders.yml\n"
+             "  {0} /etc/matriarch/orders.yml\n",
+             name);
 }
 
 int usage(std::FILE* stream, int code) {
   std::fprintf(stream, "Matriarch %s: high availability for PostgreSQL\n\n", std::string(matriarch::model::kVersion).c_str());
   print_operator_help(stream);
-  std::fputs("\n  matriarch [-c FILE | -d URL] COMMAND [ARGUMENTS]; `matriarch COMMAND --help` tells more.\n"
-             "  The cluster's name may be left out: it is that of the configuration.\n\n", stream);
+  std::fputs("\n  Usage: matriarch [-c FILE | -d URL] COMMAND [ARGUMENTS]. See `matriarch COMMAND --help` for details.\n"
+             "  The cluster's name is optional, and defaults to the one in the configuration.\n\n", stream);
   print_service_help(stream, "matriarch");
   std::fprintf(stream,
-               "  matriarch run [FILE]           the same as matriarch FILE\n"
+               "  matriarch run [FILE]           same as matriarch FILE\n"
                "  matriarch witness [FILE]       run a voting member of the embedded store without PostgreSQL\n");
   std::fprintf(stream, "\n  matriarch --version\n  matriarch --help\n");
+  print_service_examples(stream, "matriarch");
   return code;
 }
 
 int first_screen() {
   fmt::print(stderr, "Matriarch {}: high availability for PostgreSQL\n\n", matriarch::model::kVersion);
   print_first_commands(stderr);
-  std::fputs("\n`matriarch COMMAND --help` tells more. `matriarch --help` lists all commands, and how to run a node from a file.\n"
-             "Coming from Patroni? Begin with `matriarch migrate check`.\n", stderr);
+  std::fputs("\nSee `matriarch COMMAND --help` for details. `matriarch --help` lists all commands and the options of the service.\n"
+             "To migrate from Patroni, start with `matriarch migrate check`.\n", stderr);
   return 2;
 }
 
 int help(const std::string& name) {
   if (name == "matriarch") return usage(stdout, 0);
-  fmt::print("Matriarch {} under the name {}\n\n", matriarch::model::kVersion, name);
+  fmt::print("Matriarch {}, invoked as {}\n\n", matriarch::model::kVersion, name);
   print_service_help(stdout, name);
+  print_service_examples(stdout, name);
   return 0;
 }
 
@@ -86,7 +96,7 @@ int unless_output_is_lost(int code) {
   const auto kind = std::filesystem::status("/dev/stdout", unknown).type();
   const bool is_written = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
   if (is_written || kind == std::filesystem::file_type::fifo || kind == std::filesystem::file_type::socket) return code;
-  std::fputs("Error: the output could not be written. Is its disk full? What the command has changed stays changed\n", stderr);
+  std::fputs("Error: could not write the output; the disk may be full. Any changes made by the command remain in effect\n", stderr);
   return code == 0 ? 1 : code;
 }
 
@@ -109,7 +119,7 @@ int bear_witness(const std::string& name, const Words& words) {
   if (!request) return not_understood(name, request.error());
   if (request->mode == ServiceRequest::Mode::kVersion) return unless_output_is_lost(print_version(name));
   if (request->mode == ServiceRequest::Mode::kHelp) return unless_output_is_lost(usage(stdout, 0));
-  if (request->mode != ServiceRequest::Mode::kRun || request->forms_alone) return not_understood(name, "a witness takes a configuration file alone");
+  if (request->mode != ServiceRequest::Mode::kRun || request->forms_alone) return not_understood(name, "a witness accepts only a configuration file, and no options");
   return run_witness(request->file);
 }
 

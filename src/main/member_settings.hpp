@@ -1,4 +1,4 @@
-// The section `embedded`, as the store's own module takes it.
+// Converts the section `embedded` to the settings of the store's module.
 #pragma once
 
 #include "consensus/settings.hpp"

@@ -13,7 +13,7 @@ int run_in_pod(const std::string& part) {
     if (part == "follow") return pod::follow_values();
     if (part == "depart") return pod::depart();
     if (part != "start") throw model::Failure("expected start, follow or depart");
-    // Process 1 gets no signal that it has no handler for.
+    // Process 1 receives only the signals for which it has a handler.
     (void)std::signal(SIGTERM, [](int) { std::_Exit(0); });
     start = pod::prepare_start();
   });

@@ -1,4 +1,5 @@
-// The package asks before it ends a running store, witness or agent: what it ends must come back, and not be missed.
+// The package runs this check before it stops a running store, witness or agent. The process must be able to start
+// again, and the cluster must be able to do without it meanwhile.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>
@@ -38,15 +39,17 @@ std::string why_store_is_needed(const model::Settings& settings) {
     if (members.has_leader && can_spare(members, settings.name.text)) return {};
   }
   if (members.has_leader) {
-    return fmt::format("the store would lose its majority, for {} does not answer",
+    return fmt::format("the store would lose its quorum, because there is no response from {}",
                        fmt::join(members.silent_voters, ", "));
   }
-  // The new program may be the cure.
-  fmt::print(stderr, "matriarch: this node's store is silent or has no leader, and is replaced all the same\n");
+  // Proceed, because the new version may fix the problem.
+  fmt::print(
+      stderr,
+      "matriarch: this node's store is unreachable or has no leader; restarting it with the new version anyway\n");
   return {};
 }
 
-// Connections that are open outlive a certificate, and a running process has read its key.
+// The running process may hide a problem: open connections outlive a certificate, and the key is already in memory.
 std::optional<std::string> why_no_tls(const model::Settings& settings) {
   for (const model::TlsFiles& files : {settings.restapi.tls, settings.store_tls()}) {
     const auto context = net::make_client_context({.cafile = files.cafile,
@@ -61,11 +64,11 @@ std::optional<std::string> why_no_tls(const model::Settings& settings) {
   return std::nullopt;
 }
 
-// What would keep a new store or agent from going on where the old one ends.
+// The reason why a new store or agent could not continue where the old one stops.
 std::optional<std::string> why_no_successor(const model::Settings& settings, const std::string& run_directory) {
   const std::vector<std::string> places = node::run_directories(settings);
   if (!std::ranges::contains(places, run_directory))
-    return "its name, scope or directories have changed since its start: undo that, or restart the service";
+    return "its name, scope or directories have changed since it started: revert the change, or restart the service";
   if (auto why = node::server_runs_elsewhere(settings, run_directory)) return why;
   return node::missing_programs(settings);
 }
@@ -76,8 +79,9 @@ std::string why_not_replace(const std::string& role, const settings::LocalSource
   const bool is_witness = role == "witness";
   const auto configuration =
       node::Configuration::read(source, is_witness ? settings::Purpose::kWitness : settings::Purpose::kNode);
-  // The complaint may quote a line with a password.
-  if (!configuration) return "its file has a mistake, which this names: matriarch --validate-config " + source.path;
+  // The error itself is not shown, because it may quote a line with a password.
+  if (!configuration)
+    return "its configuration file has an error. For details, run: matriarch --validate-config " + source.path;
   if (const auto why = why_no_tls(*configuration->settings())) return *why;
   if (const auto why = is_witness ? std::nullopt : why_no_successor(*configuration->settings(), run_directory))
     return *why;
@@ -90,7 +94,7 @@ std::string why_not_replace(const std::string& role, const settings::LocalSource
 int run_replacement_check(const std::string& pid, const std::string& user) {
   const pid_t process = std::atoi(pid.c_str());
   std::vector<std::string> words = system::process_arguments(process).value_or(std::vector<std::string>());
-  if (words.empty()) return 0;  // it has ended by itself
+  if (words.empty()) return 0;  // the process has already exited
   if (words.front().ends_with("patroni_raft_controller")) words.insert(words.begin() + 1, "witness");
   words.resize(4);
   const settings::LocalSource source{.path = words[2] == node::kEnvironment ? "" : words[2],
@@ -98,7 +102,7 @@ int run_replacement_check(const std::string& pid, const std::string& user) {
   const std::string directory = system::process_directory(process).value_or("/");
   const auto look = [&] {
     return ::chdir(directory.c_str()) == 0 ? why_not_replace(words[1], source, words[3])
-                                           : "its working directory is gone";
+                                           : "its working directory no longer exists";
   };
   const auto why = system::as_user(user, 2 * kPatienceForVoters, look, system::groups_of_process(process));
   if (why && why->empty()) return 0;

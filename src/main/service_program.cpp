@@ -33,7 +33,7 @@ int run_service(const std::string& file, bool forms_alone) {
     return 1;
   }
   const auto& settings = *configuration->settings();
-  if (::geteuid() == 0) return complain("PostgreSQL refuses to run as root; start this as the user that owns the data directory");
+  if (::geteuid() == 0) return complain("PostgreSQL cannot run as root; start Matriarch as the user that owns the data directory");
   if (auto missing = missing_programs(settings)) return complain(*missing);
   if (auto missing = missing_disk(settings.postgresql.data_dir)) return complain(*missing);
   auto directory = make_run_directory(settings);
@@ -42,12 +42,12 @@ int run_service(const std::string& file, bool forms_alone) {
   if (auto taken = ports_in_use(settings, *directory)) return complain(*taken);
   const auto unusable = vip_is_unusable(settings.vip);
   if (unusable && !postgres_lives_on(settings, *directory)) return complain(*unusable);
-  if (unusable) complain(*unusable + ". PostgreSQL runs and must be guarded: this node starts without the address");
+  if (unusable) complain(*unusable + ". Because PostgreSQL is running and must be supervised, this node starts without the virtual IP");
   const model::VipSettings vip = unusable ? model::VipSettings() : settings.vip;
   std::error_code failed;
   const auto self = std::filesystem::read_symlink("/proc/self/exe", failed);
   const std::string guardian = host::guardian_program();
-  if (guardian.empty()) return complain("matriarch-guardian was not found beside " + self.string());
+  if (guardian.empty()) return complain("matriarch-guardian was not found in the same directory as " + self.string());
 
   const bool reads_file = !file.empty() && std::filesystem::exists(file, failed);
   const std::string path = reads_file ? std::filesystem::absolute(file, failed).string() : kEnvironment;
@@ -55,7 +55,7 @@ int run_service(const std::string& file, bool forms_alone) {
                     .vip_address = vip.address, .vip_interface = vip.interface};
   job.agent = {self.string(), "agent", path, *directory};
   if (configuration->with_embedded_store()) job.store = {self.string(), "store", path, *directory};
-  else if (forms_alone) return complain("--form-new-cluster is for the embedded store, but this configuration names another one");
+  else if (forms_alone) return complain("--form-new-cluster requires the embedded store, but this configuration uses another store");
   if (forms_alone) job.store.push_back("--form-new-cluster");
   auto text = system::make_sealed_memfd("job", guardian::serialize(job), true);
   if (!text) return complain(text.error().message());

@@ -18,7 +18,8 @@ using node::Configuration;
 using node::process_environment;
 using node::why_files_are_closed;
 
-// From the primary that the store's record names, not the request: it gets this node's login.
+// The primary's address comes from the operation's record in the store, not from the request, because the call carries
+// this node's credentials.
 std::string catalogs_of_primary(boost::asio::io_context& io, client::MemberCalls& calls,
                                 const boost::json::object& operation, std::uint64_t offset) {
   const client::Call call{
@@ -29,7 +30,8 @@ std::string catalogs_of_primary(boost::asio::io_context& io, client::MemberCalls
       .timeout = std::chrono::seconds(30)};
   auto answer = net::result_of(io, calls.call(call));
   if (!answer || answer->status != 200)
-    throw model::Failure("the primary sends no catalogs: " + (answer ? answer->body : answer.error().what));
+    throw model::Failure("could not fetch the catalogs from the primary: " +
+                         (answer ? answer->body : answer.error().what));
   return std::move(answer->body);
 }
 
@@ -39,7 +41,7 @@ std::map<std::string, std::string> options_in(const std::vector<std::string>& wo
   return options;
 }
 
-// As much of a node as a program without its file is told.
+// Builds the part of a node that the options describe, for a program that has no configuration file.
 operations::Node node_of(std::map<std::string, std::string>& options) {
   operations::Node node;
   node.settings.postgresql.data_dir = options["--datadir"];
@@ -60,7 +62,8 @@ int run_step_program(const std::string& file, const std::string& run_directory, 
     std::filesystem::remove(request_file);
     Configuration configuration = must(Configuration::read(file, settings::Purpose::kNode));
     if (configuration.settings()->postgresql.data_dir != model::text_at(request, "data_dir"))
-      throw model::Failure("postgresql.data_dir has changed in its file: undo that, or restart the service");
+      throw model::Failure(
+          "postgresql.data_dir has changed in its configuration file: revert the change, or restart the service");
     configuration.clear_environment();
     postgres::set_libpq_variables_aside();
     operations::Node node{
@@ -75,7 +78,7 @@ int run_step_program(const std::string& file, const std::string& run_directory, 
       return catalogs_of_primary(io, *calls, request.at("operation").as_object(), offset);
     };
     const operations::StepWork* step = operations::find_step(model::text_at(request, "step"));
-    if (step == nullptr) throw model::Failure("there is no such step");
+    if (step == nullptr) throw model::Failure("unknown step");
     if (request.contains("was_ended")) return step->stop_daemons(node, request.at("arguments").as_object());
     news.emplace("result", operations::run_step(*step, node, request.at("arguments").as_object()));
     news["is_held"] = operations::is_held(node.settings);
@@ -89,10 +92,12 @@ int run_standby_from_backup(const std::vector<std::string>& words) {
   auto options = options_in(words);
   const std::string failure = model::failure_of([&] {
     if (options["--datadir"].empty() || options["--connstring"].empty())
-      throw model::Failure("this is a replica method, which the agent runs: see /usr/share/doc/matriarch/backups.md");
+      throw model::Failure(
+          "this command is a replica creation method that only the agent runs: see "
+          "/usr/share/doc/matriarch/backups.md");
     operations::restore_standby_of(node_of(options), options["--connstring"]);
   });
-  if (!failure.empty()) fmt::print(stderr, "no standby from the backup: {}\n", failure);
+  if (!failure.empty()) fmt::print(stderr, "could not create a standby from the backup: {}\n", failure);
   return failure.empty() ? 0 : 1;
 }
 

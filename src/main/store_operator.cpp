@@ -38,14 +38,14 @@ std::expected<admin::Target, std::string> find_store(const model::Settings& sett
   std::optional<consensus::server::ClientUser> user;
   if (!client->username.empty()) user = {.name = client->username, .password = client->password};
   for (const auto& endpoint : client->endpoints) targets.push_back({.endpoint = endpoint, .user = user, .patience = kPatience});
-  if (targets.empty()) return std::unexpected(std::string("the store of this node has neither a socket nor a client port (embedded.client_listen): is its service running?"));
+  if (targets.empty()) return std::unexpected(std::string("this node's store has neither a socket nor a client port (embedded.client_listen). Is the service running?"));
   return admin::find_listening(targets);
 }
 
 std::string why_ended(const model::Settings& settings) {
   for (const auto& directory : run_directories(settings)) {
     for (const std::string process : {"store", "agent"}) {
-      if (const std::string reason = runtime::reason_of_end(directory, process); !reason.empty()) return "the " + process + " of this node has ended: " + reason;
+      if (const std::string reason = runtime::reason_of_end(directory, process); !reason.empty()) return "the " + process + " of this node has exited: " + reason;
     }
   }
   return {};

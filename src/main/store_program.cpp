@@ -66,7 +66,7 @@ consensus::StoreProgramSettings store_settings(const model::Settings& settings, 
 void tell_of_shared_disk(const std::string& consensus, const std::string& data, runtime::Journal& journal) {
   struct stat ours {}, wal {};
   if (::stat(consensus.c_str(), &ours) != 0 || ::stat((data + "/pg_wal").c_str(), &wal) != 0 || ours.st_dev != wal.st_dev) return;
-  journal.log(ports::Level::kInfo, fmt::format("store: {} is on the same device as pg_wal: what PostgreSQL writes there holds up changes of the cluster, but no lease", consensus));
+  journal.log(ports::Level::kInfo, fmt::format("store: {} is on the same device as pg_wal: heavy WAL writes can delay changes to the cluster's state, but not the renewal of the lease", consensus));
 }
 
 int run(const Configuration& configuration, const std::string& run_directory, bool is_witness, bool may_form_alone) {
@@ -124,7 +124,7 @@ int run_store(const std::string& file, const std::string& run_directory, bool fo
   const std::string data = configuration->settings()->postgresql.data_dir;
   auto last_resort = guardian::LastResort::watch(run_directory, data);
   if (!last_resort) {
-    std::fprintf(stderr, "matriarch store: no guardian: %s\n", last_resort.error().message().c_str());
+    std::fprintf(stderr, "matriarch store: could not connect to the guardian: %s\n", last_resort.error().message().c_str());
     return kCannotWork;
   }
   watch_guardian(std::make_shared<const guardian::LastResort>(std::move(*last_resort)), store_socket(run_directory));

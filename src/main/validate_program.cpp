@@ -36,7 +36,7 @@ int validate_configuration(const std::string& file, bool ignore_listen_port, boo
     for (auto& complaint : settings::validate(loaded.raw, probes, {.ignore_listen_port = ignore_listen_port})) complaints.push_back(std::move(complaint));
     if (!loaded.other.empty() && !settings::has_errors(complaints)) complaints = settings::validate(loaded.other, probes, {.ignore_listen_port = ignore_listen_port});
   }
-  if (loaded.usable() && settings::is_witness(loaded.raw)) std::printf("there is no section postgresql: checked as a witness (matriarch witness FILE)\n");
+  if (loaded.usable() && settings::is_witness(loaded.raw)) std::printf("there is no postgresql section: validated as the configuration of a witness (matriarch witness FILE)\n");
   for (const auto& complaint : complaints) {
     std::string line = settings::to_validation_line(complaint);
     if (!complaint.right.empty() && line.ends_with('.')) line.pop_back();  // the sentence goes on

@@ -60,7 +60,7 @@ asio::awaitable<void> insist(std::function<asio::awaitable<Ec2Result<void>>()> w
     if (std::chrono::steady_clock::now() + longer > deadline) break;
     co_await pause(longer);
   }
-  log.error(fmt::format("{} is not tagged", what));
+  log.error(fmt::format("giving up on tagging {}", what));
 }
 
 asio::awaitable<int> tag_all(std::string role, std::string volume_name, Log& log) {
@@ -109,6 +109,7 @@ int aws(const std::vector<std::string>& words) {
     parse(app, words);
   } catch (const CLI::ParseError&) {
     std::fputs("Usage: patroni_aws action role name\n", stderr);
+    if (words.size() == 1 && words[0] == "--help") std::fputs("\nExamples:\n  patroni_aws on_role_change primary orders\n", stderr);
     return 1;
   }
   Log log;

@@ -69,7 +69,7 @@ class BackupApi {
   asio::awaitable<std::string> why_not_ok() {
     net::HttpRequest request{.target = service_.below("status")};
     const auto status = co_await ask(std::move(request), "");
-    if (!status) co_return "no answer";
+    if (!status) co_return "no response";
     co_return *status == "OK" ? "" : *status;
   }
 
@@ -99,7 +99,7 @@ class BackupApi {
       log_.info(fmt::format("{} {} is still in progress", title, net::printable(*id)));
       co_await pause(operation.between_looks);
     }
-    log_.error(fmt::format("{} has not ended within {} s; Barman may still be at it", title, operation.limit.count()));
+    log_.error(fmt::format("{} did not finish within {} s; Barman may still be running it", title, operation.limit.count()));
     co_return Ending::kUnknown;
   }
 
@@ -112,7 +112,7 @@ class BackupApi {
       if (answer) {
         if (auto found = field_of(answer->body, field)) co_return found;
       }
-      const std::string why = answer ? fmt::format("status {}, and no {} in the answer: {}", answer->status, field.empty() ? "JSON" : field, net::printable(answer->body))
+      const std::string why = answer ? fmt::format("status {}, and no {} in the response: {}", answer->status, field.empty() ? "JSON" : field, net::printable(answer->body))
                                      : answer.error().what;
       log_.warning(fmt::format("Attempt {} of {} on {} {} failed: {}", attempt, tries, request.method, request.target, why));
       if (!answer && request.method == "POST" && answer.error().may_have_been_processed) break;
@@ -178,24 +178,24 @@ int switch_config(const BarmanOptions& options, Log& log) {
 CLI::App* add_recover(CLI::App& app, BarmanOptions& options) {
   auto* command = app.add_subcommand("recover", "Restore a Barman backup of a given Barman server")->allow_extras();
   command->add_option("--barman-server", options.server, "Name of the Barman server whose backup is restored")->required();
-  command->add_option("--backup-id", options.backup_id, "Backup to restore, as 'barman recover' knows it")->capture_default_str();
-  command->add_option("--ssh-command", options.ssh_command, "How Barman reaches this host, as in 'ssh postgres@HOST'")->required();
-  command->add_option("--data-directory,--datadir", options.data_directory, "Where to restore it")->required();
-  command->add_option("--loop-wait", options.loop_wait, "Seconds between two looks at the operation")->capture_default_str()->check(CLI::PositiveNumber);
-  command->add_option("--timeout", options.recover_timeout, "Seconds after which to give up")->capture_default_str()->check(CLI::PositiveNumber);
+  command->add_option("--backup-id", options.backup_id, fmt::format("ID of the backup to restore, as accepted by 'barman recover' (default: {})", options.backup_id));
+  command->add_option("--ssh-command", options.ssh_command, "Command that Barman uses to reach this host, such as 'ssh postgres@HOST'")->required();
+  command->add_option("--data-directory,--datadir", options.data_directory, "Directory to restore the backup into")->required();
+  command->add_option("--loop-wait", options.loop_wait, fmt::format("Seconds between checks of the operation's status (default: {})", options.loop_wait))->check(CLI::PositiveNumber);
+  command->add_option("--timeout", options.recover_timeout, fmt::format("Seconds to wait for the operation to finish (default: {})", options.recover_timeout))->check(CLI::PositiveNumber);
   return command;
 }
 
 CLI::App* add_config_switch(CLI::App& app, BarmanOptions& options) {
-  auto* command = app.add_subcommand("config-switch", "Switch the configuration of a given Barman server; an 'on_role_change' callback")->allow_extras();
+  auto* command = app.add_subcommand("config-switch", "Switch the configuration of a given Barman server; use it as an 'on_role_change' callback")->allow_extras();
   command->add_option("--barman-server", options.server, "Name of the Barman server whose configuration is switched")->required();
   auto* model = command->add_option("--barman-model", options.model, "Name of the configuration model to apply");
-  command->add_flag("--reset", options.resets, "Take back the model that is applied")->excludes(model);
-  command->add_option("--switch-when", options.switch_when, "On which changes of the role")->required()->check(CLI::IsMember({"promoted", "demoted", "always"}));
-  command->add_option("--timeout", options.switch_timeout, "Seconds after which to give up")->capture_default_str()->check(CLI::PositiveNumber);
-  command->add_option("action", options.action, "Filled in by the agent")->required()->check(CLI::IsMember({"on_role_change"}));
-  command->add_option("role", options.role, "Filled in by the agent")->required()->check(CLI::IsMember({"primary", "promoted", "standby_leader", "replica", "demoted"}));
-  command->add_option("cluster", options.cluster, "Filled in by the agent")->required();
+  command->add_flag("--reset", options.resets, "Remove the currently applied model")->excludes(model);
+  command->add_option("--switch-when", options.switch_when, "Role changes on which to switch the configuration")->required()->check(CLI::IsMember({"promoted", "demoted", "always"}));
+  command->add_option("--timeout", options.switch_timeout, fmt::format("Seconds to wait for the operation to finish (default: {})", options.switch_timeout))->check(CLI::PositiveNumber);
+  command->add_option("action", options.action, "Passed by the agent")->required()->check(CLI::IsMember({"on_role_change"}));
+  command->add_option("role", options.role, "Passed by the agent")->required()->check(CLI::IsMember({"primary", "promoted", "standby_leader", "replica", "demoted"}));
+  command->add_option("cluster", options.cluster, "Passed by the agent")->required();
   command->final_callback([model, &options] {
     if (model->count() == 0 && !options.resets) throw CLI::RequiredError("One of --barman-model and --reset");
   });
@@ -206,14 +206,17 @@ CLI::App* add_config_switch(CLI::App& app, BarmanOptions& options) {
 
 int barman(const std::vector<std::string>& words) {
   BarmanOptions options;
-  CLI::App app("Has pg-backup-api carry out operations of Barman.", "patroni_barman");
+  CLI::App app("Run Barman operations through pg-backup-api.", "patroni_barman");
+  app.footer("Examples:\n"
+             "  patroni_barman --api-url http://barman:7480 recover --barman-server orders --ssh-command 'ssh postgres@db2' --datadir /var/lib/postgresql/17/orders\n"
+             "  patroni_barman --api-url http://barman:7480 config-switch --barman-server orders --barman-model db2 --switch-when promoted on_role_change primary orders");
   app.allow_extras();
-  app.add_option("--api-url", options.api_url, "URL of the pg-backup-api, as in http://localhost:7480")->required();
+  app.add_option("--api-url", options.api_url, "URL of pg-backup-api, such as http://localhost:7480")->required();
   app.add_option("--cert-file", options.cert_file, "Client certificate");
-  app.add_option("--key-file", options.key_file, "Its key");
-  app.add_option("--retry-wait", options.retry_wait, "Seconds before a failed request is made again")->capture_default_str()->check(CLI::NonNegativeNumber);
-  app.add_option("--max-retries", options.max_retries, "How often a request is made")->capture_default_str()->check(CLI::NonNegativeNumber);
-  app.add_option("--log-file", options.log_file, "Log file; stderr without one");
+  app.add_option("--key-file", options.key_file, "Private key of the client certificate");
+  app.add_option("--retry-wait", options.retry_wait, fmt::format("Seconds to wait before retrying a failed request (default: {})", options.retry_wait))->check(CLI::NonNegativeNumber);
+  app.add_option("--max-retries", options.max_retries, fmt::format("Maximum number of attempts for each request (default: {})", options.max_retries))->check(CLI::NonNegativeNumber);
+  app.add_option("--log-file", options.log_file, "File to write the log to (default: stderr)");
   const auto* recovers = add_recover(app, options);
   const auto* switches = add_config_switch(app, options);
   try {

@@ -38,12 +38,12 @@ std::optional<boost::property_tree::ptree> read_xml(const std::string& text) {
 // Of the instance's role.
 Ec2Result<AwsCredentials> read_credentials(const std::string& document) {
   const auto read = model::read_json(document);
-  if (!read || !read->is_object()) return std::unexpected(std::string("the credentials of the instance's role cannot be read"));
+  if (!read || !read->is_object()) return std::unexpected(std::string("could not parse the credentials of the instance's IAM role"));
   const auto& fields = read->get_object();
   AwsCredentials credentials{.access_key_id = model::text_at(fields, "AccessKeyId"),
                              .secret_access_key = model::text_at(fields, "SecretAccessKey"),
                              .session_token = model::text_at(fields, "Token")};
-  if (credentials.access_key_id.empty() || credentials.secret_access_key.empty()) return std::unexpected(std::string("the instance's role has no credentials"));
+  if (credentials.access_key_id.empty() || credentials.secret_access_key.empty()) return std::unexpected(std::string("the instance's IAM role has no credentials"));
   return credentials;
 }
 
@@ -58,7 +58,7 @@ asio::awaitable<Ec2Result<InstanceMetadata>> InstanceMetadata::open() {
   net::HttpRequest request{.method = "PUT", .target = service->below("latest/api/token"), .headers = {{"X-aws-ec2-metadata-token-ttl-seconds", "21600"}}};
   const auto answer = co_await service->request(std::move(request), kMetadataLimit);
   if (!answer) co_return std::unexpected(answer.error().what);
-  if (answer->status != 200) co_return std::unexpected(fmt::format("no token: status {}", answer->status));
+  if (answer->status != 200) co_return std::unexpected(fmt::format("could not get a session token: status {}", answer->status));
   co_return InstanceMetadata(std::move(*service), answer->body);
 }
 
@@ -89,7 +89,7 @@ asio::awaitable<Ec2Result<AwsCredentials>> Ec2::credentials() {
   if (!own.access_key_id.empty() && !own.secret_access_key.empty()) co_return own;
   const std::string roles = "latest/meta-data/iam/security-credentials/";
   const auto role = co_await metadata_->get(roles);
-  if (!role) co_return std::unexpected("no credentials in the environment, and no role of the instance: " + role.error());
+  if (!role) co_return std::unexpected("no credentials in the environment, and the instance has no IAM role: " + role.error());
   const std::string name = role->substr(0, role->find('\n'));
   const auto document = co_await metadata_->get(roles + name);
   if (!document) co_return std::unexpected(document.error());
@@ -120,7 +120,7 @@ std::string to_form(const std::string& action, const Parameters& parameters) {
 Ec2Result<std::vector<std::string>> volumes_in(const std::string& xml) {
   const auto tree = read_xml(xml);
   const auto set = tree ? tree->get_child_optional("DescribeVolumesResponse.volumeSet") : boost::none;
-  if (!set) return std::unexpected(std::string("DescribeVolumes: the answer names no volumes"));
+  if (!set) return std::unexpected(std::string("DescribeVolumes: the response has no list of volumes"));
   std::vector<std::string> volumes;
   for (const auto& [name, volume] : *set) {
     if (name == "item") volumes.push_back(volume.get("volumeId", ""));

@@ -9,7 +9,7 @@
 namespace matriarch::tools {
 
 Log::Log(const std::string& file) : file_(file.empty() ? nullptr : std::fopen(file.c_str(), "ae"), std::fclose) {
-  if (!file.empty() && !file_) warning(fmt::format("{} cannot be written: {}", file, std::strerror(errno)));
+  if (!file.empty() && !file_) warning(fmt::format("could not open log file {}: {}", file, std::strerror(errno)));
 }
 
 void Log::write(const char* level, const std::string& message) {

@@ -48,8 +48,8 @@ class Restore {
     const auto wal_since = wal_since_backup(*backup);
     if (!wal_since) return kUseAnotherMethod;
     const bool is_worth_it = is_worth_restoring(*backup, *wal_since, options_.thresholds);
-    log_.info(fmt::format("the newest backup has {} bytes and begins at {}; {} bytes of WAL since then: {}", backup->size, backup->start, *wal_since,
-                          is_worth_it ? "restoring it" : "too many, not restoring it"));
+    log_.info(fmt::format("the latest backup has {} bytes and starts at {}; {} bytes of WAL were written since then: {}", backup->size, backup->start, *wal_since,
+                          is_worth_it ? "restoring it" : "above the threshold, not restoring it"));
     return is_worth_it ? fetch() : kUseAnotherMethod;
   }
 
@@ -74,7 +74,7 @@ class Restore {
     const auto backup = is_wal_g_ ? parse_wal_g_list(list->output) : parse_wal_e_list(list->output);
     if (backup) return *backup;
     const bool is_empty = backup.error() == ListFault::kNotOne;
-    log_.error(is_empty ? "there is not exactly one newest backup" : "the list of backups cannot be understood");
+    log_.error(is_empty ? "expected exactly one latest backup" : "could not parse the list of backups");
     return std::unexpected(is_empty ? kUseAnotherMethod : kTryLater);
   }
 
@@ -85,14 +85,14 @@ class Restore {
     for (unsigned attempt = 0; attempt <= options_.retries && wait.again(); ++attempt) {
       const auto position = wait_for(ask_position(options_.connstring));
       if (position) return model::bytes_behind(backup.start, *position);
-      log_.error("could not ask for the position in WAL: " + position.error());
+      log_.error("could not get the leader's WAL position: " + position.error());
     }
     return options_.no_leader == 0 ? std::nullopt : std::optional<std::uint64_t>(0);
   }
 
   static boost::asio::awaitable<model::Result<model::Lsn, std::string>> ask_position(std::string connstring) {
     auto conninfo = postgres::parse_conninfo(connstring);
-    if (!conninfo) co_return std::unexpected(std::string("the connection string cannot be read"));
+    if (!conninfo) co_return std::unexpected(std::string("invalid connection string"));
     (*conninfo)["options"] = postgres::session_options({});
     const auto deadline = postgres::deadline_in(kQueryLimit);
     const auto connection = co_await postgres::Connection::open(*conninfo, deadline);
@@ -103,7 +103,7 @@ class Restore {
     const auto rows = co_await (*connection)->query(sql, deadline);
     if (!rows) co_return std::unexpected(rows.error().what);
     const auto position = rows->empty() ? std::nullopt : model::parse_lsn(rows->front().front().value_or(""));
-    if (!position) co_return std::unexpected(std::string("the server knows none"));
+    if (!position) co_return std::unexpected(std::string("the server returned no position"));
     co_return *position;
   }
 
@@ -126,7 +126,7 @@ class Restore {
     if (fs::is_directory(path, error)) return true;
     if (fs::is_symlink(path, error)) fs::remove(path, error);
     if (fs::create_directory(path, error)) fs::permissions(path, fs::perms::owner_all, error);
-    if (error) log_.error(fmt::format("could not make {}: {}", path.string(), error.message()));
+    if (error) log_.error(fmt::format("could not create {}: {}", path.string(), error.message()));
     return !error;
   }
 
@@ -139,17 +139,19 @@ class Restore {
 
 int wale_restore(const std::vector<std::string>& words) {
   RestoreOptions options;
-  CLI::App app("Makes a replica from the newest backup of WAL-E or WAL-G.", "patroni_wale_restore");
-  app.add_option("--scope", options.scope)->required();
-  app.add_option("--role", options.role);
-  app.add_option("--datadir", options.data_directory)->required();
-  app.add_option("--connstring", options.connstring, "The leader; empty: there is none")->required();
-  app.add_option("--retries", options.retries)->capture_default_str();
-  app.add_option("--envdir", options.envdir, "Directory of variables, for envdir")->required();
-  app.add_option("--threshold_megabytes", options.thresholds.megabytes, "At most so much WAL since the backup")->capture_default_str();
-  app.add_option("--threshold_backup_size_percentage", options.thresholds.percent_of_backup, "The same, against the size of the backup")->capture_default_str();
-  app.add_option("--use_iam", options.use_iam, "1: WAL-E takes the credentials of the instance")->capture_default_str();
-  app.add_option("--no_leader", options.no_leader, "1: restore although the leader cannot be asked")->capture_default_str();
+  CLI::App app("Create a replica from the latest WAL-E or WAL-G backup.", "patroni_wale_restore");
+  app.footer("Examples:\n"
+             "  patroni_wale_restore --envdir /etc/wal-e.d/env --scope orders --datadir /var/lib/postgresql/17/orders --connstring 'host=db1 user=replicator dbname=postgres'");
+  app.add_option("--scope", options.scope, "Name of the cluster; passed by the agent")->required();
+  app.add_option("--role", options.role, "Role of the new member; passed by the agent");
+  app.add_option("--datadir", options.data_directory, "Directory to restore the backup into")->required();
+  app.add_option("--connstring", options.connstring, "Connection string of the leader; empty if there is no leader")->required();
+  app.add_option("--retries", options.retries, fmt::format("Number of retries after a temporary failure (default: {})", options.retries));
+  app.add_option("--envdir", options.envdir, "Directory with environment variables, for envdir")->required();
+  app.add_option("--threshold_megabytes", options.thresholds.megabytes, fmt::format("Restore only if fewer than this many megabytes of WAL were written since the backup (default: {})", options.thresholds.megabytes));
+  app.add_option("--threshold_backup_size_percentage", options.thresholds.percent_of_backup, fmt::format("The same limit, as a percentage of the backup's size (default: {})", options.thresholds.percent_of_backup));
+  app.add_option("--use_iam", options.use_iam, fmt::format("1: WAL-E uses the credentials of the instance's IAM role (default: {})", options.use_iam));
+  app.add_option("--no_leader", options.no_leader, fmt::format("1: restore even if the leader is unreachable (default: {})", options.no_leader));
   try {
     parse(app, words);
   } catch (const CLI::ParseError& error) {

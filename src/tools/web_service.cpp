@@ -15,7 +15,7 @@ namespace asio = boost::asio;
 net::NetResult<WebService> WebService::open(asio::any_io_executor executor, const std::string& url, const net::TlsClientSettings& tls) {
   const std::uint16_t usual_port = url.starts_with("https") ? 443 : 80;
   const auto place = net::parse_http_url(url, usual_port);
-  if (!place) return std::unexpected(net::NetError{.failure = net::NetFailure::kUnresolved, .what = "not a URL of http or https: " + url});
+  if (!place) return std::unexpected(net::NetError{.failure = net::NetFailure::kUnresolved, .what = "not an http or https URL: " + url});
   net::TcpEndpoint endpoint{.host = place->host, .port = place->port};
   if (place->is_tls) {
     auto context = net::make_client_context(tls);
