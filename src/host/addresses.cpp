@@ -24,7 +24,8 @@ bool is_plain_text(std::string_view text, std::size_t longest) {
   return !text.empty() && text.size() <= longest && std::ranges::all_of(text, is_plain);
 }
 
-// The interface of the default route, from the kernel's table for IPv4: a destination of zeros.
+// Returns the interface of the default route: the entry of the kernel's IPv4 routing table whose destination is all
+// zeros.
 std::string way_out() {
   std::ifstream routes("/proc/net/route");
   for (std::string line; std::getline(routes, line);) {
@@ -118,7 +119,7 @@ std::string host_name() {
 
 std::vector<std::string> own_names() {
   std::vector<std::string> names{host_name(), name_in_kernel()};
-  // getaddrinfo() tells no aliases, and /etc/hosts often has the full name as one.
+  // getaddrinfo() returns no aliases, and /etc/hosts often lists the fully qualified name as an alias.
   const hostent* entry = ::gethostbyname2(names.back().c_str(), AF_INET);
   if (entry == nullptr) entry = ::gethostbyname2(names.back().c_str(), AF_INET6);
   if (entry != nullptr) {

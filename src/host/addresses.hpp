@@ -1,4 +1,4 @@
-// The names and addresses of this host, and what such a name may look like.
+// The names and addresses of this host, and checks of a name's syntax.
 #pragma once
 
 #include <string>
@@ -7,22 +7,22 @@
 
 namespace matriarch::host {
 
-// Fit for file names and command lines: letters, digits, '.', '-' and '_', at most 63.
+// True if the name is safe in file names and command lines: at most 63 letters, digits, '.', '-' and '_'.
 bool is_plain_name(std::string_view name);
 bool is_ip_address(const std::string& text);
-// An IP address or a name of DNS, without port, prefix or brackets.
+// True for an IP address or a DNS name, without port, prefix or brackets.
 bool is_host(const std::string& text);
 
 // The addresses by which other hosts may reach this one. Those of the interface with the default route come first.
 std::vector<std::string> own_addresses();
-// Their networks, as "10.0.0.4/24".
+// The same addresses with their prefix lengths, such as "10.0.0.4/24".
 std::vector<std::string> own_networks();
-// Without its domain.
+// The host's name without its domain.
 std::string host_name();
 // host_name(), and the same with each domain that the kernel or the resolver knows it by.
 std::vector<std::string> own_names();
 bool resolves(const std::string& host);
-// Other hosts reach this one by that name or address, as far as can be told here.
+// True if other hosts reach this host by that name or address, as far as can be determined locally.
 bool is_this_host(const std::string& host);
 
 }  // namespace matriarch::host

@@ -28,7 +28,7 @@ std::string start_file(const DebianCluster& cluster) {
   return cluster.directory + "/start.conf";
 }
 
-// Without that file, Debian starts the cluster too.
+// Debian also starts the cluster if start.conf is missing.
 bool says_auto(const fs::path& start_file) {
   std::ifstream lines(start_file);
   for (std::string line, word; std::getline(lines, line);) {
@@ -41,8 +41,9 @@ std::string system_settings(const DebianCluster& cluster) {
   return cluster.data_dir + "/postgresql.auto.conf";
 }
 
-// pg_dropcluster, and so the purge of an old PostgreSQL, deletes whatever data_directory names, though our server runs
-// on it. This file names an empty directory instead; psql still finds the port. packaging/debian/postinst makes it too.
+// pg_dropcluster, and therefore the purge of an old PostgreSQL version, deletes the directory in data_directory even
+// while our server runs on it. The included file names an empty directory instead; psql still finds the port.
+// packaging/debian/postinst creates the same file.
 constexpr std::string_view kIncludesDecoy = "\ninclude_if_exists = 'matriarch.conf'\n";
 
 std::string decoy_file(const DebianCluster& cluster) {
@@ -74,12 +75,12 @@ Result<void> show_data(const DebianCluster& cluster) {
   return error ? std::unexpected(fmt::format("{}: {}", cluster.directory, error.message())) : Result<void>();
 }
 
-// What initdb makes has lower numbers (FirstNormalObjectId in PostgreSQL's transam.h). The counter itself tells
-// nothing: autovacuum moves it in a cluster's first minute.
+// Objects created by initdb have lower OIDs (FirstNormalObjectId in PostgreSQL's transam.h). The OID counter itself is
+// no evidence, because autovacuum advances it in a cluster's first minute.
 constexpr unsigned long kFirstObjectOfUsers = 16384;
 constexpr const char* kLargeObjectsFile = "2613";
 
-// Databases, tables and sequences are directories and files with their number for a name.
+// Databases, tables and sequences are stored in directories and files that are named after their OIDs.
 bool has_only_files_of_initdb(const fs::path& data_dir) {
   const auto is_of_users = [](const fs::path& path) {
     return std::strtoul(path.filename().c_str(), nullptr, 10) >= kFirstObjectOfUsers;
@@ -94,7 +95,7 @@ bool has_only_files_of_initdb(const fs::path& data_dir) {
          !system::exists(data_dir / "standby.signal") && !system::exists(data_dir / "recovery.signal");
 }
 
-// Users, views and functions have no files.
+// Roles, views and functions have no files, so only a query finds them.
 bool has_only_objects_of_initdb(const DebianCluster& cluster) {
   const std::string question = fmt::format(
       "SELECT max(oid) < {} FROM (SELECT oid FROM pg_authid UNION ALL SELECT oid FROM pg_namespace UNION ALL SELECT "
@@ -146,8 +147,9 @@ std::optional<std::string> start_file_that_starts(const std::string& data_dir, c
   return std::nullopt;
 }
 
-// These may be the node's own configuration files, where a decoy would mislead its server. That needs no
-// data_directory, and without one the scripts follow the link `pgdata`.
+// These may be the node's own configuration files, in which a decoy data_directory would mislead the node's server.
+// That server needs no data_directory, so the setting is commented out, and Debian's scripts then follow the link
+// `pgdata`.
 Result<void> take_off_list(const std::string& data_dir, const std::string& version, const std::string& below) {
   for (const auto& cluster : sorted_entries(fs::path(below) / version)) {
     for (const fs::path& file : {cluster / "postgresql.conf", cluster / "postgresql.base.conf"}) {
@@ -163,9 +165,10 @@ Result<void> take_off_list(const std::string& data_dir, const std::string& versi
                                         static_cast<mode_t>(fs::status(file).permissions()));
       });
       if (error || !written)
-        return std::unexpected(fmt::format(
-            "{} names this data, which a purge of PostgreSQL {} would delete: take data_directory out there ({})",
-            file.string(), version, error ? error.message() : written.error().message()));
+        return std::unexpected(
+            fmt::format("{} names this data directory, so purging PostgreSQL {} would delete the data. Remove "
+                        "data_directory from that file ({})",
+                        file.string(), version, error ? error.message() : written.error().message()));
     }
   }
   return {};
@@ -190,9 +193,9 @@ bool is_unused(const DebianCluster& cluster) {
 }
 
 std::optional<std::string> name_aside(const DebianCluster& cluster) {
-  // A cluster in another place than the usual one was made on purpose.
+  // A cluster outside the default location was created on purpose.
   if (cluster.data_dir != fmt::format("/var/lib/postgresql/{}/{}", cluster.version, cluster.name)) return std::nullopt;
-  // A disk or a link that somebody put there is meant for the data.
+  // A mount point or a symbolic link in this location was put there to hold the data.
   struct statx found{};
   if (::statx(AT_FDCWD, cluster.data_dir.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &found) != 0 ||
       !S_ISDIR(found.stx_mode) || (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
@@ -208,11 +211,11 @@ Result<void> set_aside(const DebianCluster& cluster, const std::string& name) {
   if (is_running(cluster)) {
     if (auto stopped = run({"pg_ctlcluster", cluster.version, cluster.name, "stop"}); !stopped) return stopped;
   }
-  if (auto marked =
-          write_for_system(start_file(cluster), "# Empty. A node of Matriarch has taken its place.\ndisabled\n");
+  if (auto marked = write_for_system(start_file(cluster),
+                                     "# This cluster was empty, and a Matriarch node has replaced it.\ndisabled\n");
       !marked)
     return marked;
-  // As pg_renamecluster, which fails on the overlay file system of a container.
+  // Does the work of pg_renamecluster, which fails on a container's overlay file system.
   const std::string data_dir = fs::path(cluster.data_dir).replace_filename(name);
   const std::string directory = fs::path(cluster.directory).replace_filename(name);
   const std::pair<const char*, std::string> paths[] = {
@@ -220,14 +223,14 @@ Result<void> set_aside(const DebianCluster& cluster, const std::string& name) {
       {"hba_file", directory + "/pg_hba.conf"},
       {"ident_file", directory + "/pg_ident.conf"},
       {"external_pid_file", fmt::format("/var/run/postgresql/{}-{}.pid", cluster.version, name)}};
-  // First: wherever this is interrupted, pg_dropcluster must not be led to the data of the new node.
+  // Change the paths first, so that after an interruption at any point pg_dropcluster cannot reach the new node's data.
   for (const auto& [setting, path] : paths) {
     if (auto set = run({"pg_conftool", cluster.directory + "/postgresql.conf", "set", setting, path}); !set) return set;
   }
   for (const auto& [from, to] : {std::pair(cluster.directory, directory), std::pair(cluster.data_dir, data_dir)}) {
     if (auto moved = run({"mv", "--no-target-directory", from, to}); !moved) return moved;
   }
-  // Under its old name, it would be taken for the log of the node's server.
+  // Under its old name, the file would be mistaken for the log of the node's server.
   const auto log_of = [&](const std::string& one) {
     return fmt::format("/var/log/postgresql/postgresql-{}-{}.log", cluster.version, one);
   };
@@ -256,8 +259,8 @@ Result<bool> give_server_back(const DebianCluster& cluster) {
   if (auto removed = remove_standby_signal(cluster.data_dir); !removed) return std::unexpected(removed.error());
   if (auto unmarked = write_for_system(start_file(cluster), "auto\n"); !unmarked)
     return std::unexpected(unmarked.error());
-  // Debian's generator reads start.conf only at a reload of systemd. Until then postgresql.service would not start this
-  // cluster.
+  // Debian's generator reads start.conf only when systemd is reloaded. Until then postgresql.service would not start
+  // this cluster.
   if (auto reloaded = has_systemd() ? reload_units() : Result<void>(); !reloaded)
     return std::unexpected(reloaded.error());
   if (auto started = run({"pg_ctlcluster", cluster.version, cluster.name, "start"}); !started)

@@ -19,7 +19,7 @@ std::string with_errno(const std::string& path) {
   return fmt::format("{}: {}", path, std::generic_category().message(errno));
 }
 
-// Where the file system has no O_TMPFILE it has a name for a moment, one that PostgreSQL's tools pass over.
+// If the file system lacks O_TMPFILE, the file briefly has a name, chosen so that PostgreSQL's tools ignore it.
 system::Fd nameless_file_in(const std::string& directory) {
   system::Fd file(::open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
   if (file) return file;
@@ -31,7 +31,7 @@ system::Fd nameless_file_in(const std::string& directory) {
 
 }  // namespace
 
-// Only directories on the way to `path` are looked at: another mount may hang.
+// Examines only `path` and its parent directories, because any other mount may hang.
 std::optional<std::string> missing_mount(const std::string& path, const std::string& wanted,
                                          const std::string& mounted) {
   const auto listed = system::mount_points(wanted);
@@ -52,20 +52,21 @@ std::optional<std::string> missing_data_disk(const std::string& data_dir) {
 }
 
 Result<void> check_data_directory(const std::string& path) {
-  if (const auto disk = missing_mount(path)) return std::unexpected(*disk + " stands in /etc/fstab and is not mounted");
+  if (const auto disk = missing_mount(path))
+    return std::unexpected(*disk + " is listed in /etc/fstab but is not mounted");
   std::error_code error;
   const fs::path above = nearest_existing(fs::path(path).parent_path());
-  if (!fs::is_directory(above, error)) return std::unexpected(above.string() + " is no directory");
-  // Only root can ask in another user's name.
+  if (!fs::is_directory(above, error)) return std::unexpected(above.string() + " is not a directory");
+  // Only root can test access as another user.
   if (::geteuid() == 0 && !output_of(as_service_user({"test", "-x", above})))
-    return std::unexpected(fmt::format("the user {} may not enter {}", kServiceUser, above.string()));
+    return std::unexpected(fmt::format("user {} has no permission to enter {}", kServiceUser, above.string()));
   return {};
 }
 
 Result<void> prepare_data_directory(const std::string& path) {
   std::error_code error;
   if (fs::exists(path, error)) return fs::is_empty(path, error) ? give_to_service(path) : Result<void>();
-  // The agent makes and removes the directory itself, so what lies above it must be its own too where it is new.
+  // The agent creates and removes the data directory itself, so it must also own any parent directory created here.
   const std::string above = fs::path(path).parent_path();
   if (!fs::exists(above, error)) {
     if (auto prepared = prepare_data_directory(above); !prepared) return prepared;
@@ -88,9 +89,9 @@ std::optional<std::string> data_directory_is_unusable(const std::string& directo
     return "postgresql.data_dir: " + with_errno(place);
   // Root may write anywhere, and the service never runs as root.
   if (::geteuid() == 0 && found.st_uid == 0 && (found.st_mode & (S_IWGRP | S_IWOTH)) == 0)
-    return fmt::format("postgresql.data_dir: only root may write in {}", place);
+    return fmt::format("postgresql.data_dir: {} is writable only by root", place);
   if (system::exists(directory + "/PG_VERSION") && (found.st_mode & (S_IWGRP | S_IRWXO)) != 0)
-    return fmt::format("postgresql.data_dir: PostgreSQL wants mode 0700 or 0750 for {}", directory);
+    return fmt::format("postgresql.data_dir: PostgreSQL requires mode 0700 or 0750 for {}", directory);
   return std::nullopt;
 }
 
@@ -104,7 +105,7 @@ Result<std::chrono::duration<double, std::milli>> longest_fsync(const std::strin
   for (int i = 0; i < kWrites && steady_clock::now() < deadline; ++i) {
     const auto began = steady_clock::now();
     if (!file || ::pwrite(file.get(), page.data(), page.size(), 0) < 0 || ::fdatasync(file.get()) != 0)
-      return std::unexpected("cannot write in " + with_errno(place));
+      return std::unexpected("cannot write to " + with_errno(place));
     longest = std::max(longest, steady_clock::now() - began);
   }
   return longest;

@@ -1,4 +1,4 @@
-// The place of a node's data: whether its disk is there, fit and fast. All of it blocks on a disk that hangs.
+// Checks that the disk for a node's data is mounted, usable and fast. All functions block if the disk hangs.
 #pragma once
 
 #include <chrono>
@@ -8,26 +8,27 @@
 
 namespace matriarch::host {
 
-// A mount point at or above `path` that `wanted` lists and `mounted` does not. What is written to `path` meanwhile
-// lands on another disk, and is hidden once this one comes. The mounts of process 1 count: ReadWritePaths= makes any
-// directory a mount point for a service.
+// Returns a mount point at or above `path` that `wanted` lists and `mounted` does not. Anything written to `path` in
+// that state goes to another disk, and is hidden once the right disk is mounted. The mounts of process 1 are used
+// because, inside a service, ReadWritePaths= can make any directory a mount point.
 std::optional<std::string> missing_mount(const std::string& path, const std::string& wanted = "/etc/fstab",
                                          const std::string& mounted = "/proc/1/mounts");
-// The same for a data directory. Data that are there count, whatever /etc/fstab says.
+// The same for a data directory. If the directory contains a cluster, /etc/fstab is ignored.
 std::optional<std::string> missing_data_disk(const std::string& data_dir);
 
-// For `create` and `join`: why the service could not keep data there. Changes nothing.
+// For `create` and `join`: fails if the service could not keep its data in `path`. Changes nothing.
 Result<void> check_data_directory(const std::string& path);
-// Makes the empty directory, and gives it to the service: a new disk, and what lies above it, often belongs to root.
+// Creates the empty directory and makes the service's user its owner: a new disk and its parent directories often
+// belong to root.
 // REQUIRES: the path is absolute.
 Result<void> prepare_data_directory(const std::string& path);
-// For the service's user alone. One that exists stays as it is.
+// Creates the directory with access for the service's user only. An existing directory is left unchanged.
 Result<void> prepare_log_directory(const std::string& path);
-// For `doctor`: why this user could not run PostgreSQL there.
+// For `doctor`: the reason why the current user could not run PostgreSQL in this directory.
 std::optional<std::string> data_directory_is_unusable(const std::string& directory);
 
-// The slowest of up to 20 writes of a page within a second, on the disk where this directory is or would be made.
-// Leaves nothing behind.
+// Returns the slowest of up to 20 synchronous page writes, made within one second on the disk that holds or would hold
+// this directory. Leaves no file behind.
 Result<std::chrono::duration<double, std::milli>> longest_fsync(const std::string& directory);
 
 }  // namespace matriarch::host

@@ -1,4 +1,4 @@
-// Files of the host that root writes for a node, and the directories in which packages keep theirs.
+// Files that root writes for a node, and helpers for reading the directories of packages.
 #pragma once
 
 #include <filesystem>
@@ -7,15 +7,15 @@
 
 namespace matriarch::host {
 
-// Everybody may read it. Missing directories above it are made.
+// Writes a world-readable file, creating missing parent directories.
 Result<void> write_for_system(const std::string& path, const std::string& content);
-// Only the service's user may read it, and enter its directory if that has to be made.
+// Writes a file that only the service's user can read. If its directory has to be created, only that user can enter it.
 Result<void> write_for_service(const std::string& path, const std::string& content);
-// With all below it. For both, what does not exist is no error.
+// remove() is recursive. Neither function fails if the path does not exist.
 Result<void> remove(const std::string& path);
 Result<void> move_file(const std::string& from, const std::string& to);
 
-// What is in a directory, by name; nothing where it cannot be read.
+// The entries of a directory, sorted by name. Empty if the directory cannot be read.
 std::vector<std::filesystem::path> sorted_entries(const std::filesystem::path& directory);
 // `path` itself, or the nearest directory above it that exists.
 std::filesystem::path nearest_existing(std::filesystem::path path);

@@ -18,7 +18,7 @@ namespace fs = std::filesystem;
 constexpr int kForEverybody = 0644;
 constexpr std::size_t kLongestFile = 1 << 20;
 
-// A file with certificates may hold keys, too.
+// Copies only the certificates, because the file may also hold private keys.
 std::string certificates_in(std::string_view pem) {
   constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----", kEnd = "-----END CERTIFICATE-----";
   std::string found;

@@ -1,5 +1,5 @@
-// What everybody on a host may know of its node: where its API is, and how that is verified. So that an ordinary user
-// can look at the cluster without reading passwords.
+// Public information about this host's node: the URL of its API and the CA certificate that verifies it. It lets an
+// unprivileged user inspect the cluster without reading a file that contains passwords.
 #pragma once
 
 #include <optional>
@@ -12,17 +12,17 @@ namespace matriarch::host {
 
 struct NodeCard {
   std::string scope, api_url;
-  std::string authority_file;  // empty: the system's authorities
+  std::string authority_file;  // empty: use the system's CAs
 };
 
-// Where a node runs that is not told otherwise, if that place can be used.
+// The node's default run directory, used if none is configured and this one is usable.
 std::string usual_run_directory(const model::Settings& settings);
 
-// Beside the run directory of the node: DIRECTORY.json, and DIRECTORY.crt if it has an authority of its own.
+// Writes DIRECTORY.json next to the node's run directory, and DIRECTORY.crt if the node has its own CA.
 Result<void> write_card(const std::string& run_directory, const model::Settings& settings);
 void remove_card(const std::string& run_directory);
 
-// Nothing if this host has several nodes: nobody can know which one is meant.
+// Returns nothing if this host has several nodes, because the choice would be ambiguous.
 std::optional<NodeCard> find_card(const std::string& directory = "/run/matriarch");
 
 }  // namespace matriarch::host

@@ -27,7 +27,7 @@ std::string drop_in_of_node(const std::string& cluster, const char* name) {
   return drop_in_of(service_of(cluster) + ".service", name);
 }
 
-// systemd follows no links. A server that is taken over may have them for its WAL and tablespaces.
+// systemd does not follow symbolic links, and an adopted server may use them for its WAL and tablespaces.
 std::string disks_unit(const fs::path& data_dir) {
   std::error_code error;
   auto places = sorted_entries(data_dir / "pg_tblspc");
@@ -37,7 +37,7 @@ std::string disks_unit(const fs::path& data_dir) {
     if (const auto real = fs::canonical(place, error); !error) words.insert(unit_word(real));
   }
   std::string unit = fmt::format("[Unit]\nRequiresMountsFor={}\n", fmt::join(words, " "));
-  // Read-only by ProtectSystem=, and the home of /usr/local/pgsql/data.
+  // ProtectSystem= makes /usr read-only, but a data directory may be there, such as /usr/local/pgsql/data.
   if (data_dir.string().starts_with("/usr/"))
     unit += fmt::format("[Service]\nReadWritePaths={}\n", unit_word(data_dir.parent_path()));
   return unit;
@@ -123,7 +123,7 @@ void remove_node(const model::Settings& settings) {
   remove_drop_ins_of_node(settings.scope);
   remove_card(settings.run_dir.empty() ? usual_run_directory(settings) : settings.run_dir);
   fs::remove_all(files.directory, error);
-  fs::remove(files.configuration, error);  // last: until then the command can be given again
+  fs::remove(files.configuration, error);  // last, so that an interrupted command can be repeated
 }
 
 }  // namespace matriarch::host

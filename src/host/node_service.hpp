@@ -9,7 +9,7 @@
 
 namespace matriarch::host {
 
-// Where the files of a cluster stand: /etc/matriarch/orders.yml, and its certificates in /etc/matriarch/orders/.
+// The paths of a cluster's files: /etc/matriarch/orders.yml, and its certificates in /etc/matriarch/orders/.
 struct Files {
   explicit Files(const std::string& cluster, const std::string& directory = "/etc/matriarch");
   std::string configuration, directory;
@@ -22,20 +22,23 @@ std::optional<std::string> existing_node();
 
 // "matriarch@orders"
 std::string service_of(const std::string& cluster);
-// Has the service wait for the disks of `data_dir`. If that is empty, it runs a witness instead.
+// Makes the service wait for the mounts of `data_dir`. If `data_dir` is empty, makes the service run a witness instead.
 Result<void> fit_service(const std::string& cluster, const std::string& data_dir);
 
-// The service needs two capabilities to set a virtual IP. A drop-in grants them, from its next start on.
+// The service needs two capabilities to set a virtual IP. A drop-in grants them, starting with the service's next
+// start.
 bool has_virtual_ip_drop_in(const std::string& cluster);
 Result<void> set_virtual_ip_drop_in(const std::string& cluster, bool is_wanted);
-// Whether it has them now. Nothing: it does not run.
+// Whether the running service has these capabilities. Returns nothing if the service is not running.
 Result<std::optional<bool>> runs_with_network_rights(const std::string& cluster);
 
-// What the site had set in Patroni's unit. Only root and the service may read it: its variables may be passwords.
+// Writes the user's settings from Patroni's unit. Only root and the service may read the file, because its variables
+// may hold passwords.
 Result<void> set_inherited_drop_in(const std::string& cluster, const std::string& content);
 
 void remove_drop_ins_of_node(const std::string& cluster);
-// Removes all of this, and the node's store. PostgreSQL's data stay. REQUIRES: the service is stopped.
+// Removes the node's files, drop-ins and consensus directory, but not PostgreSQL's data. REQUIRES: the service is
+// stopped.
 void remove_node(const model::Settings& settings);
 
 }  // namespace matriarch::host

@@ -17,7 +17,7 @@ namespace matriarch::host {
 namespace {
 
 constexpr const char* kRetiredDropIn = "zz-matriarch-finished.conf";
-// The site's scripts have run without them so far.
+// The user's scripts have run without these restrictions so far, and may depend on that.
 constexpr const char* kWithoutOurRestrictions = "ProtectSystem=no\nCapabilityBoundingSet=~\n";
 
 bool is_inherited(std::string_view key) {
@@ -44,12 +44,12 @@ bool is_inherited(std::string_view key) {
          std::ranges::none_of(kBeginningsOfOurs, [&](const char* one) { return key.starts_with(one); });
 }
 
-// With this drop-in, the start of the node's unit stops the former one first.
+// With this drop-in, starting the node's unit first stops Patroni's unit.
 std::string conflict_of(const std::string& cluster) {
   return drop_in_of(service_of(cluster) + ".service", "instead-of-patroni.conf");
 }
 
-// The instance of the new unit is the cluster's name, which that of the former one need not be.
+// Expands %i and %I, because the new unit's instance name is the cluster's name, and the former unit's may differ.
 std::string with_instance_of(const std::string& unit, const std::string& line) {
   const auto at = unit.find('@');
   const std::string instance = at == std::string::npos ? "" : unit.substr(at + 1, unit.rfind('.') - at - 1);
@@ -61,14 +61,15 @@ std::string with_instance_of(const std::string& unit, const std::string& line) {
   return text;
 }
 
-// A condition on what goes with Patroni would keep the new unit from starting.
+// A condition on files that are removed with Patroni would keep the new unit from starting.
 bool is_about_patroni(const PatroniUnit& unit, const std::string& line) {
   if (!line.starts_with("Condition") && !line.starts_with("Assert")) return false;
   return line.contains("/etc/patroni") || line.contains("bin/patroni") ||
          (!unit.source.path.empty() && with_instance_of(unit.name, line).ends_with(unit.source.path));
 }
 
-// Other units may have put themselves before or after it, as one that mounts the data. Its own files do not show that.
+// Other units, such as one that mounts the data, may order themselves before or after Patroni's unit. The files of
+// Patroni's unit do not show that.
 Result<std::string> order_among_units(const PatroniUnit& unit) {
   return properties_of(unit.name, "After,Before").transform([](const std::vector<UnitProperties>& shown) {
     std::string lines;
@@ -107,12 +108,12 @@ std::string inherited_settings(const PatroniUnit& unit, std::string_view unit_fi
       sections[section] += with_instance_of(unit.name, line) + "\n";
   }
   boost::replace_all(sections["[Service]"], "WorkingDirectory=/etc/patroni", "WorkingDirectory=-/etc/patroni");
-  // They are in the node's file now, and would win over a change there.
+  // These variables are now in the node's configuration file, and would override any later change to the file.
   if (const auto variables = settings::load(unit.source).consumed; !variables.empty())
     sections["[Service]"] += fmt::format("UnsetEnvironment={}\n", fmt::join(variables, " "));
   if (unit.says_master) sections["[Service]"] += "Environment=MATRIARCH_CALLBACK_PRIMARY=master\n";
-  return fmt::format("# By `matriarch migrate finish`, from {}.\n[Service]\n{}{}\n[Unit]\n{}", unit.name,
-                     kWithoutOurRestrictions, sections["[Service]"], sections["[Unit]"]);
+  return fmt::format("# Written by `matriarch migrate finish` with the settings of {}.\n[Service]\n{}{}\n[Unit]\n{}",
+                     unit.name, kWithoutOurRestrictions, sections["[Service]"], sections["[Unit]"]);
 }
 
 Result<std::string> inherited_settings(const PatroniUnit& unit) {
@@ -162,15 +163,15 @@ Result<void> switch_to_own_unit(const PatroniUnit& unit, const model::Settings& 
   });
   return std::unexpected(
       fmt::format("{} did not start ({}): see `journalctl -u {}`. {}", service, started.error(), service,
-                  undone ? unit.name + " runs again" : "Nor does " + unit.name + ": " + undone.error()));
+                  undone ? unit.name + " is running again" : "Could not restart " + unit.name + ": " + undone.error()));
 }
 
-// In this order, a boot after any step starts one of the two. The conflict goes: whoever started Patroni's unit would
-// stop the node with it.
+// The order ensures that a reboot after any step starts one of the two units. The conflict is removed because, with it,
+// starting Patroni's unit would stop the node.
 Result<void> retire(const PatroniUnit& unit, const std::string& cluster) {
-  const std::string never =
-      fmt::format("# By `matriarch migrate finish`: {} runs this node.\n[Unit]\nConditionPathExists=!{}\n",
-                  service_of(cluster), Files(cluster).configuration);
+  const std::string never = fmt::format(
+      "# Written by `matriarch migrate finish`: this node is now run by {}.\n[Unit]\nConditionPathExists=!{}\n",
+      service_of(cluster), Files(cluster).configuration);
   const auto enabled = unit.is_enabled ? systemctl({"--quiet", "enable", "--", service_of(cluster)}) : Result<void>();
   return enabled.and_then([&] { return write_for_system(drop_in_of(unit.name, kRetiredDropIn), never); })
       .and_then([&] { return systemctl({"--quiet", "disable", "--", unit.name}); })

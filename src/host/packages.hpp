@@ -20,28 +20,28 @@ struct Installed {
 };
 // The newest first.
 std::vector<Installed> installed_postgresql();
-// Of the programs in any directory.
+// The major version of the binaries in `bin_dir`, which need not belong to a package.
 Result<int> major_version_in(const std::string& bin_dir);
-// The directory with the programs of that version.
+// The directory that holds the binaries of that major version.
 std::optional<std::string> programs_of(int major);
 
-// Told by the home of the user postgres.
+// Determined from the home directory of the user postgres.
 bool has_rpm_layout();
 // /var/lib/postgresql or /var/lib/pgsql
 std::string postgresql_home();
-// The command for this host. 0: any version.
+// The command that installs PostgreSQL on this host. A `major` of 0 means any version.
 std::string how_to_install(int major);
 
-// For the section `postgresql` of another host's node, whose packages may be of another kind.
-// A path below the other kind's home moves below this host's, unless that home exists here too.
+// Adapts the `postgresql` section of a node on another host, which may use the other package layout. A path below the
+// other layout's home directory is moved below this host's, unless the other home directory exists here too.
 void move_to_own_home(boost::json::object& postgresql, std::string_view key);
-// `bin_dir` changes unless it has that version here too.
+// Changes `bin_dir` to this host's directory for that version, unless it already holds that version.
 void use_own_programs(boost::json::object& postgresql, int major);
 
-// The path of a program that a package or the operator has installed; empty: there is none.
+// The path of a program that a package or the administrator has installed, or an empty string.
 std::string installed_program(const std::string& name);
 bool has_apt();
-// By apt, or else by dnf, without a question.
+// Installs non-interactively with apt, or with dnf if there is no apt.
 Result<void> install(const Words& packages);
 
 }  // namespace matriarch::host

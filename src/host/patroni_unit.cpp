@@ -18,11 +18,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The last one counts, and `systemctl edit` writes override.conf.
+// The last drop-in in alphabetical order wins, and this name sorts after the override.conf of `systemctl edit`.
 constexpr const char* kMigrationDropIn = "zz-matriarch.conf";
 constexpr std::string_view kOriginMark = "# Before: ";
 
-// packaging/matriarch.service has the reasons. These hold while either program stops.
+// packaging/matriarch.service explains these settings. They apply while either program is stopping.
 constexpr std::string_view kForStopping = R"([Service]
 KillMode=process
 Delegate=yes
@@ -56,7 +56,8 @@ std::vector<std::string> arguments_of(const std::string& pid) {
 }
 
 std::string heading_of(const PatroniUnit& unit) {
-  return fmt::format("# By `matriarch migrate move`. `matriarch migrate back` removes it.\n{}{}\n", kOriginMark,
+  return fmt::format("# Written by `matriarch migrate move`. `matriarch migrate back` removes this file.\n{}{}\n",
+                     kOriginMark,
                      model::write_json(boost::json::object{
                          {"program", unit.program}, {"file", unit.source.path}, {"says_master", unit.says_master}}));
 }
@@ -100,7 +101,8 @@ bool bears_patronis_name(const std::string& unit) {
   return unit == "patroni.service" || unit.starts_with("patroni@");
 }
 
-// A process chooses its own command line. Only root writes a unit: "{ path=... ; argv[]=WORDS ; ...".
+// Checks the unit's definition, which only root can write, because any process can choose its own command line. The
+// format is "{ path=... ; argv[]=WORDS ; ...".
 bool is_defined_as_patroni(const std::string& exec_start) {
   constexpr std::string_view kWords = "argv[]=";
   const std::size_t begin = exec_start.find(kWords);

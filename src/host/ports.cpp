@@ -37,7 +37,7 @@ std::map<std::string, std::string> closed_ports(const std::map<std::string, mode
   for (const auto& [what, address] : ports) {
     boost::system::error_code unknown;
     const auto found = resolver.resolve(address.host, std::to_string(address.port), unknown);
-    closed[what] = unknown ? unknown.message() : "no answer";
+    closed[what] = unknown ? unknown.message() : "no response";
     if (unknown) continue;
     boost::asio::async_connect(sockets.emplace_back(io), found,
                                [&closed, key = what](const boost::system::error_code& failed, const tcp::endpoint&) {

@@ -1,4 +1,4 @@
-// TCP ports: those of a node, and whether they are free here or open elsewhere.
+// A node's TCP ports, and checks that a port is free on this host or reachable on another.
 #pragma once
 
 #include <array>
@@ -10,7 +10,7 @@
 
 namespace matriarch::host {
 
-// What a new node takes beside PostgreSQL's port.
+// The ports that a new node uses in addition to PostgreSQL's.
 struct NodePorts {
   std::uint16_t api = 8008, store = 7400, store_clients = 7401;
 
@@ -22,9 +22,9 @@ struct NodePorts {
   }
 };
 
-// Somebody listens there, on any address of this host.
+// True if a process listens on the port, on any address of this host.
 bool is_taken(std::uint16_t port);
-// Of these ports of other hosts, those that take no connection within two seconds, each with the reason.
+// Returns those of the given remote ports that accept no connection within two seconds, each with the reason.
 std::map<std::string, std::string> closed_ports(const std::map<std::string, model::HostPort>& ports);
 
 }  // namespace matriarch::host

@@ -11,9 +11,9 @@ namespace matriarch::host {
 using model::Result;
 using Words = std::vector<std::string>;
 
-// It prints where we do. Ctrl-C does not reach it, so that it never stops halfway.
+// The program shares our standard output and error. Ctrl-C does not reach it, so it is never interrupted halfway.
 Result<void> run(Words words);
-// Returns what it prints. Neither the operator's language nor their PG* variables reach it.
+// Returns the program's output. The user's locale and PG* variables are not passed to it.
 Result<std::string> output_of(Words words);
 
 }  // namespace matriarch::host

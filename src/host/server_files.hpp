@@ -1,4 +1,4 @@
-// The files of a server that is not ours, or not yet.
+// Reads and changes the files of a server that Matriarch does not manage, or not yet.
 #pragma once
 
 #include <filesystem>
@@ -8,11 +8,12 @@
 
 namespace matriarch::host {
 
-// Of "port = 5433   # comment" or "data_directory = '/srv/data'". Empty where it is not set; follows no includes.
+// Returns the value from a line such as "port = 5433 # comment" or "data_directory = '/srv/data'", or an empty string
+// if it is not set. Does not follow includes.
 std::string setting_in(const std::filesystem::path& file, const std::string& wanted);
 // The major version. Empty before initdb.
 std::string version_of_data(const std::string& data_dir);
-// Before a server is given back: a node starts as a standby, and may never have come further.
+// Needed before a server is handed back: a node starts as a standby, and may never have been promoted.
 Result<void> remove_standby_signal(const std::string& data_dir);
 
 }  // namespace matriarch::host

@@ -24,7 +24,7 @@ std::string guard_of(const std::string& unit) {
   return drop_in_of(unit, "matriarch.conf");
 }
 
-// Unlike a mask, this works for a unit whose own file is in /etc, and for those that require it.
+// Unlike masking, this also works for a unit whose own file is in /etc, and for units that require it.
 std::string refusal_to_start(const std::string& unit) {
   return fmt::format("[Unit]\nRefuseManualStart=yes\nConditionPathExists=!{}\n", guard_of(unit));
 }
@@ -101,8 +101,9 @@ Result<std::vector<std::string>> keep_units_off(const std::string& data_dir) {
       std::error_code error;
       if (!fs::equivalent(server_unit_of(shown->at(0)).data_dir, data_dir, error)) continue;
       const auto added = add_drop_in(
-          name, fmt::format("# {} has the data of a node of Matriarch. Remove this file when it has not.\n{}", data_dir,
-                            refusal_to_start(name)));
+          name,
+          fmt::format("# {} is the data directory of a Matriarch node. Remove this file when that is no longer so.\n{}",
+                      data_dir, refusal_to_start(name)));
       if (!added) return std::unexpected(added.error());
       kept_off.push_back(name);
     }
@@ -116,7 +117,8 @@ Result<void> take_server(const ServerUnit& unit) {
   });
   if (!stopped) return stopped;
   if (system::exists(unit.data_dir + "/postmaster.pid"))
-    return std::unexpected(fmt::format("stopping {} has not shut down the server on {}", unit.name, unit.data_dir));
+    return std::unexpected(
+        fmt::format("{} was stopped, but the server in {} is still running", unit.name, unit.data_dir));
   for (const char* file : kServerFiles) {
     if (auto moved = move_file(unit.data_dir + file, unit.data_dir + file + ".before"); !moved) return moved;
   }

@@ -32,8 +32,8 @@ bool is_enabled(const std::string& unit) {
   return systemctl({"--quiet", "is-enabled", unit}).has_value();
 }
 
-// Without the socket we may merely descend from some service, such as sshd or cron. Below /user.slice it is a user's
-// own.
+// Without NOTIFY_SOCKET this process may merely descend from some service, such as sshd or cron. A unit below
+// /user.slice is a user unit and does not count.
 std::string own_unit() {
   if (std::getenv("NOTIFY_SOCKET") == nullptr) return {};
   std::istringstream lines(system::read_file("/proc/self/cgroup", 64U << 10U).value_or(""));
@@ -55,9 +55,9 @@ Result<std::optional<std::string>> why_not_started_at_boot(const std::string& un
                                  std::chrono::seconds(5));
   if (!asked || asked->timed_out) return std::unexpected("systemctl is-enabled: " + system::failure_of(asked));
   const std::string state = asked->output.substr(0, asked->output.find('\n'));
-  if (state == "disabled" || state.starts_with("masked")) return fmt::format("its unit {} is {}", unit, state);
+  if (state == "disabled" || state.starts_with("masked")) return fmt::format("its systemd unit {} is {}", unit, state);
   if (state == "not-found" || asked->errors.contains("No such file"))
-    return fmt::format("the file of its unit {} is gone", unit);
+    return fmt::format("the file of its systemd unit {} is missing", unit);
   if (state.empty()) return std::unexpected("systemctl is-enabled: " + asked->describe());
   return std::optional<std::string>();
 }

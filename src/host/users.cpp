@@ -24,7 +24,7 @@ bool is_service_user(const std::string& user) {
 Result<void> give_to_service(const std::string& path) {
   const passwd* user = ::getpwnam(kServiceUser);
   if (user == nullptr)
-    return std::unexpected(fmt::format("there is no user {}: install PostgreSQL's server package", kServiceUser));
+    return std::unexpected(fmt::format("user {} does not exist: install the PostgreSQL server package", kServiceUser));
   if (::geteuid() == user->pw_uid) return {};
   if (::chown(path.c_str(), user->pw_uid, user->pw_gid) != 0)
     return std::unexpected(fmt::format("{}: {}", path, std::strerror(errno)));
@@ -51,7 +51,7 @@ Result<void> add_system_user(const char* name) {
 Result<void> give_to_group(const std::string& path, const char* name) {
   const group* readers = ::getgrnam(name);
   if (readers != nullptr && ::chown(path.c_str(), 0, readers->gr_gid) == 0) return {};
-  return std::unexpected(fmt::format("{} cannot be given to the group {}", path, name));
+  return std::unexpected(fmt::format("could not change the group of {} to {}", path, name));
 }
 
 }  // namespace matriarch::host

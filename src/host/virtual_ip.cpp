@@ -31,7 +31,7 @@ AddressBytes bytes_of(const sockaddr* address) {
                                         : AddressBytes();
 }
 
-// Of that entry's network, if `wanted` lies in it; else 0.
+// Returns the prefix length of the entry's network if `wanted` is in that network, and otherwise 0.
 int prefix_around(const AddressBytes& wanted, const ifaddrs& entry) {
   const AddressBytes own = bytes_of(entry.ifa_addr), mask = bytes_of(entry.ifa_netmask);
   if (own.size() != wanted.size() || mask.size() != wanted.size() || (entry.ifa_flags & IFF_LOOPBACK) != 0) return 0;
@@ -54,12 +54,12 @@ Result<boost::json::object> place_virtual_ip(const std::string& wanted, const st
   const bool has_prefix = prefix && *prefix > 0 && *prefix <= 8 * std::ssize(bytes);
   if (::inet_pton(is_v4 ? AF_INET : AF_INET6, host.c_str(), bytes.data()) != 1 ||
       (slash != std::string::npos && !has_prefix))
-    return std::unexpected(fmt::format("'{}' is no address as in 10.0.0.100 or 10.0.0.100/24", wanted));
+    return std::unexpected(fmt::format("'{}' is not a valid address. Examples: 10.0.0.100, 10.0.0.100/24", wanted));
   if (!interface.empty() && ::if_nametoindex(interface.c_str()) == 0)
     return std::unexpected(fmt::format("this host has no interface {}; `ip link` lists them", interface));
 
   ifaddrs* first = nullptr;
-  if (::getifaddrs(&first) != 0) return std::unexpected(std::string("the addresses of this host cannot be listed"));
+  if (::getifaddrs(&first) != 0) return std::unexpected(std::string("could not list the addresses of this host"));
   const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> all(first, ::freeifaddrs);
   std::string found = interface;
   for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
@@ -69,8 +69,8 @@ Result<boost::json::object> place_virtual_ip(const std::string& wanted, const st
     prefix = prefix.value_or(bits);
   }
   if (found.empty() || !prefix) {
-    return std::unexpected(
-        fmt::format("{} is no free address in a network of this host: a virtual IP moves only within one", host));
+    return std::unexpected(fmt::format(
+        "{} is not an unused address in one of this host's subnets. A virtual IP can move only within a subnet", host));
   }
   return boost::json::object{{"address", fmt::format("{}/{}", host, *prefix)}, {"interface", found}};
 }
@@ -79,15 +79,15 @@ Result<void> require_unused(const boost::json::object& section) {
   constexpr std::chrono::milliseconds kTwoQuestions{1'200};
   const std::string address = model::text_at(section, "address"), host = address.substr(0, address.find('/'));
   if (std::ranges::contains(own_addresses(), host))
-    return std::unexpected(host + " is an address of this host: take a free one");
+    return std::unexpected(host + " already belongs to this host: choose an unused address");
   const auto is_used =
       system::InterfaceAddress::parse(address, model::text_at(section, "interface")).and_then([&](const auto& one) {
         return one.is_answered(kTwoQuestions);
       });
   if (!is_used && is_used.error().code != EPERM)
-    return std::unexpected(fmt::format("cannot ask whether {} is free: {}", host, is_used.error().message()));
+    return std::unexpected(fmt::format("could not check whether {} is in use: {}", host, is_used.error().message()));
   if (is_used.value_or(false))
-    return std::unexpected(fmt::format("another host answers at {}: take a free address", host));
+    return std::unexpected(fmt::format("{} is in use by another host: choose an unused address", host));
   return {};
 }
 

@@ -1,4 +1,4 @@
-// Where a virtual IP belongs on this host, and whether it is free.
+// Finds the interface for a virtual IP on this host, and checks that the address is unused.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -8,11 +8,11 @@
 
 namespace matriarch::host {
 
-// The section `matriarch.vip` for ADDRESS or ADDRESS/PREFIX. Interface and prefix are those of this host's own address
-// in the same network, unless they are named.
+// Returns the section `matriarch.vip` for ADDRESS or ADDRESS/PREFIX. Unless they are given, the interface and prefix
+// are those of this host's own address in the same network.
 Result<boost::json::object> place_virtual_ip(const std::string& wanted, const std::string& interface = {});
 
-// Fails if a host answers at the address of such a section. For other users than root it sees only this host.
+// Fails if a host answers at the section's address. Without root, only this host's own addresses are checked.
 Result<void> require_unused(const boost::json::object& section);
 
 }  // namespace matriarch::host

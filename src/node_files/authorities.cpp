@@ -10,7 +10,7 @@ namespace matriarch::node_files {
 namespace {
 
 struct SortedAuthorities {
-  std::string crossed, present;  // one key; `crossed` is empty unless an exchange is under way
+  std::string crossed, present;  // both have the same key; `crossed` is set only during a rotation
   std::vector<std::string> former, added;
 };
 
@@ -18,7 +18,7 @@ bool signs(const std::string& issuer, const std::string& certificate) {
   return is_signed_by(certificate, {.certificate = issuer});
 }
 
-// Former ones are found by their signatures: another cluster's authority may have the same name.
+// Former CAs are recognized by their signatures, because another cluster's CA may have the same name.
 SortedAuthorities sort_authorities(const std::string& file) {
   std::vector<std::string> rest = net::pem_certificates(file);
   if (rest.empty()) return {};

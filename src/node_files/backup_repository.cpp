@@ -32,7 +32,7 @@ Result<std::string> lines_of_options(const json::object& options) {
     const std::string name = entry.key(), value = model::text_at(options, name);
     if (!host::is_plain_name(name) || name.contains("cmd") || value.find_first_of("\r\n") != std::string::npos)
       return std::unexpected(
-          fmt::format("the option {} cannot be set this way: write pgBackRest's configuration by hand", name));
+          fmt::format("option {} cannot be set with this command: edit pgBackRest's configuration manually", name));
     text += fmt::format("{}={}\n", name, value);
   }
   return text;
@@ -78,10 +78,11 @@ bool names_the_place(std::string_view option) {
 Result<void> check_options(const json::object& options, const std::string& place) {
   if (options.contains("repo1-host") && options.contains("repo1-cipher-pass"))
     return std::unexpected(
-        std::string("a repository host encrypts by its own /etc/pgbackrest.conf: put the passphrase there, and add the "
-                    "option repo1-cipher-type=none here"));
+        std::string("a repository host takes its encryption settings from its own /etc/pgbackrest.conf: set the "
+                    "passphrase there, and add the option repo1-cipher-type=none here"));
   if (options.contains("repo1-host") && !host::is_plain_name(model::text_at(options, "repo1-host")))
-    return std::unexpected(fmt::format("'{}' names no host; a port belongs into ssh's configuration", place));
+    return std::unexpected(
+        fmt::format("'{}' has no valid host name; to use another port, set it in the SSH configuration", place));
   if (place.starts_with("s3://") && !options.contains("repo1-s3-key-secret") && !options.contains("repo1-s3-key-type"))
     return std::unexpected(std::string(
         "S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, or the option repo1-s3-key-type"));
@@ -96,7 +97,7 @@ Result<json::object> repository_options(const Repository& repository, const sett
   const bool is_s3 = place.starts_with("s3://"), is_host = place.starts_with("ssh://");
   if (!is_s3 && !is_host && !place.starts_with('/'))
     return std::unexpected(fmt::format(
-        "'{}' is no repository: expected /PATH, s3://BUCKET/PATH, or ssh://USER@HOST/PATH", repository.place));
+        "'{}' is not a valid repository: expected /PATH, s3://BUCKET/PATH, or ssh://USER@HOST/PATH", repository.place));
   json::object options =
       is_s3 ? s3_options(std::string_view(place).substr(5), environment) : json::object{{"repo1-path", place}};
   if (is_host) options = host_options(std::string_view(place).substr(6));
@@ -104,7 +105,7 @@ Result<json::object> repository_options(const Repository& repository, const sett
   const bool is_same_bucket = is_s3 && is_same("repo1-s3-bucket") && is_same("repo1-s3-endpoint");
   for (const auto& [name, value] : former) {
     if (!names_the_place(name)) options[name] = value;
-    // As the key of the bucket's own encryption. Credentials are those of now.
+    // Keep the bucket's other options, such as its server-side encryption key, but use the current credentials.
     else if (is_same_bucket && !name.starts_with("repo1-s3-key") && name != "repo1-s3-token")
       options.emplace(name, value);
   }
@@ -134,7 +135,7 @@ Result<BackupFile> read_backup_file(const settings::Environment& environment) {
   const auto text = system::read_file(file.path, 1U << 20U);
   if (!text)
     return std::unexpected(text.error().message() +
-                           ": install pgbackrest, whose file must belong to PostgreSQL's user");
+                           ": install pgbackrest, and make PostgreSQL's user the owner of its configuration file");
   file.is_ours = text->starts_with(kBackupFileMark);
   constexpr std::string_view kDataLine = "\npg1-path=";
   if (const auto at = text->find(kDataLine); at != std::string::npos)
@@ -149,15 +150,15 @@ Result<BackupFile> read_backup_file(const settings::Environment& environment) {
     if (const auto sign = line.find('='); sign != std::string_view::npos && !line.starts_with('#'))
       file.options[line.substr(0, sign)] = line.substr(sign + 1);
   }
-  // With more than the package's one option it is a site's own too, whose stanzas may stand in conf.d.
+  // A file with more than the package's one option is also the user's own; its stanzas may be in conf.d.
   file.has_stanza = file.has_stanza || file.options.size() > 1;
   return file;
 }
 
 Result<std::string> text_of(const BackupConfiguration& configuration) {
   if (!host::is_plain_name(configuration.stanza))
-    return std::unexpected(
-        fmt::format("'{}' is no name for a stanza: letters, digits, '_', '.' and '-'", configuration.stanza));
+    return std::unexpected(fmt::format("'{}' is not a valid stanza name: use only letters, digits, '_', '.' and '-'",
+                                       configuration.stanza));
   const auto global = lines_of_options(configuration.options), own = lines_of_options(configuration.server);
   if (!global || !own) return std::unexpected((global ? own : global).error());
   return fmt::format("{}{}{}\n[global]\n{}\n[{}]\n{}", kBackupFileMark, kRevisionMark, configuration.revision, *global,
@@ -169,19 +170,20 @@ Result<void> check_backup_file(const settings::Environment& environment, const B
   if (!file) return std::unexpected(file.error());
   if (file->has_stanza && !file->is_ours)
     return std::unexpected(file->path +
-                           " is the site's own, and stays: use `backup setup --stanza NAME` without a repository");
+                           " was not written by Matriarch and will not be overwritten. To use it, run `backup setup "
+                           "--stanza NAME` without a repository");
   if (file->data_dir != model::text_at(configuration.server, "pg1-path") &&
       system::exists(file->data_dir + "/PG_VERSION"))
     return std::unexpected(
-        fmt::format("{} serves the data in {}: give this node a file of its own, by PGBACKREST_CONFIG in its service. "
-                    "If that data is retired, rename its directory",
+        fmt::format("{} is already used for the data directory {}: give this node its own file by setting "
+                    "PGBACKREST_CONFIG in its service. If that data directory is no longer in use, rename it",
                     file->path, file->data_dir));
   if (::access(file->path.c_str(), W_OK) != 0)
-    return std::unexpected(fmt::format("{0} must belong to PostgreSQL's user: chown postgres: {0}", file->path));
+    return std::unexpected(fmt::format("{0} must be owned by PostgreSQL's user. Run: chown postgres: {0}", file->path));
   return text_of(configuration).transform([](const auto&) {});
 }
 
-// In place: the file is PostgreSQL's user's, its directory root's.
+// Writes in place, because PostgreSQL's user owns the file but root owns its directory.
 Result<void> write_backup_file(const settings::Environment& environment, const BackupConfiguration& configuration) {
   if (auto fit = check_backup_file(environment, configuration); !fit) return fit;
   const BackupFile file = read_backup_file(environment).value();
@@ -198,18 +200,18 @@ Result<void> write_backup_file(const settings::Environment& environment, const B
       std::filesystem::perms::none)
     std::filesystem::permissions(file.path, std::filesystem::perms::others_all, std::filesystem::perm_options::remove,
                                  error);
-  // Over the old text, and cut afterwards: a full disk must not leave an empty file in the place of the passphrase.
+  // Overwrite first and truncate afterwards, so that a full disk cannot leave an empty file and lose the passphrase.
   if (!error && (std::fstream(file.path, std::ios::in | std::ios::out) << text).flush()) {
     std::filesystem::resize_file(file.path, text.size(), error);
     if (!error && system::sync_path(file.path)) return {};
   }
   return std::unexpected(
-      fmt::format("{0} cannot be written. It must belong to PostgreSQL's user: chown postgres: {0}", file.path));
+      fmt::format("could not write {0}. It must be owned by PostgreSQL's user. Run: chown postgres: {0}", file.path));
 }
 
 namespace {
 
-// Debian's stock file leaves `parameters:` empty. That is nobody's choice, and must not wipe a default.
+// Debian's stock file leaves `parameters:` empty. That is not a deliberate choice, and must not erase a default.
 void erase_nulls_over(const json::object& defaults, json::object& chosen) {
   for (const auto& entry : defaults) {
     json::value* value = chosen.if_contains(entry.key());

@@ -29,7 +29,7 @@ using Request = std::unique_ptr<X509_REQ, Freed<::X509_REQ_free>>;
 using Names = std::unique_ptr<GENERAL_NAMES, Freed<::GENERAL_NAMES_free>>;
 
 constexpr long kDay = 24L * 60 * 60;
-// Nobody is woken at night because a certificate ended that nobody knew of.
+// The lifetime is long so that a forgotten certificate does not expire and cause an outage.
 constexpr long kNodeLife = 3650 * kDay;
 constexpr long kAuthorityLife = 2 * kNodeLife;
 constexpr long kClocksMayDifferBy = kDay;
@@ -102,7 +102,7 @@ bool add_extension(X509& certificate, X509& issuer, int kind, const char* value)
   return is_added;
 }
 
-// Text of others never becomes a part of OpenSSL's own configuration language here.
+// Builds the extension directly, so that untrusted text is never parsed as OpenSSL's configuration language.
 bool add_hosts(X509& certificate, const std::vector<std::string>& hosts) {
   const Names names(::GENERAL_NAMES_new());
   for (const auto& host : hosts) {
@@ -137,7 +137,7 @@ Result<std::string> finish_certificate(X509& certificate, X509& issuer, EVP_PKEY
   return to_pem(certificate, [](BIO* out, X509* given) { return ::PEM_write_bio_X509(out, given); });
 }
 
-// Without an issuer it signs itself.
+// Without an issuer, the certificate is self-signed.
 Result<std::string> certify_authority(EVP_PKEY& key, const std::string& name, X509* issuer = nullptr,
                                       EVP_PKEY* key_of_issuer = nullptr) {
   const Certificate certificate = begin_certificate(key, name, kAuthorityLife);
@@ -145,7 +145,7 @@ Result<std::string> certify_authority(EVP_PKEY& key, const std::string& name, X5
       !add_extension(*certificate, *certificate, NID_key_usage, "critical,keyCertSign,cRLSign") ||
       !add_extension(*certificate, *certificate, NID_subject_key_identifier, "hash") ||
       (issuer != nullptr && !add_extension(*certificate, *issuer, NID_authority_key_identifier, "keyid:always")))
-    return failed("no authority could be made");
+    return failed("could not create the CA certificate");
   return issuer != nullptr ? finish_certificate(*certificate, *issuer, *key_of_issuer)
                            : finish_certificate(*certificate, *certificate, key);
 }
@@ -154,7 +154,7 @@ Result<std::string> certify_authority(EVP_PKEY& key, const std::string& name, X5
 
 Result<std::string> make_key() {
   const Key key(::EVP_EC_gen("P-256"));
-  if (!key) return failed("no key could be made");
+  if (!key) return failed("could not generate a private key");
   return key_to_pem(*key);
 }
 
@@ -170,12 +170,14 @@ Result<Authority> make_successor(const Authority& former) {
   const Key former_key = read_key(former.key);
   const Certificate issuer = read_certificate(former.certificate);
   if (!former_key || !issuer || ::X509_check_private_key(issuer.get(), former_key.get()) != 1)
-    return failed("the authority's key does not belong to its certificate");
+    return failed("the CA's private key does not match its certificate");
   const auto pem = make_key();
   if (!pem) return std::unexpected(pem.error());
-  // With the name of its predecessor, the certificate that this one signs would pass for a root.
+  // The new CA needs its own name: with its predecessor's, the cross-signed certificate would look like a root
+  // certificate.
   std::array<unsigned char, 4> number{};
-  if (::RAND_bytes(number.data(), static_cast<int>(number.size())) != 1) return failed("no random numbers");
+  if (::RAND_bytes(number.data(), static_cast<int>(number.size())) != 1)
+    return failed("could not generate random numbers");
   const std::string name = fmt::format("{} {:02x}", kAuthorityName, fmt::join(number, ""));
   const Key key = read_key(*pem);
   const auto crossed = certify_authority(*key, name, issuer.get(), former_key.get());
@@ -201,7 +203,7 @@ Result<std::string> make_request(const std::string& pem) {
   const Request request(::X509_REQ_new());
   if (!key || !request || ::X509_REQ_set_pubkey(request.get(), key.get()) != 1 ||
       ::X509_REQ_sign(request.get(), key.get(), ::EVP_sha256()) == 0)
-    return failed("no certificate could be requested with this key");
+    return failed("could not create a certificate signing request with this key");
   return to_pem(*request, [](BIO* out, X509_REQ* given) { return ::PEM_write_bio_X509_REQ(out, given); });
 }
 
@@ -209,12 +211,12 @@ Result<std::string> sign(const std::string& pem, const Subject& subject, const A
   const Request request(::PEM_read_bio_X509_REQ(reader(pem).get(), nullptr, nullptr, nullptr));
   EVP_PKEY* theirs = request ? ::X509_REQ_get0_pubkey(request.get()) : nullptr;
   if (theirs == nullptr || ::X509_REQ_verify(request.get(), theirs) != 1)
-    return failed("this is no request for a certificate");
+    return failed("invalid certificate signing request");
   const Key ours = read_key(authority.key);
   const Certificate issuer = read_certificate(authority.certificate);
-  if (!ours || !issuer) return failed("the authority's certificate or key cannot be read");
+  if (!ours || !issuer) return failed("could not read the CA's certificate or private key");
   if (::X509_check_private_key(issuer.get(), ours.get()) != 1)
-    return failed("the authority's key does not belong to its certificate");
+    return failed("the CA's private key does not match its certificate");
   const Certificate certificate = begin_certificate(*theirs, subject.name, kNodeLife);
   if (!certificate || !add_extension(*certificate, *issuer, NID_basic_constraints, "critical,CA:FALSE") ||
       !add_extension(*certificate, *issuer, NID_key_usage, "critical,digitalSignature") ||
@@ -222,7 +224,7 @@ Result<std::string> sign(const std::string& pem, const Subject& subject, const A
                      subject.is_only_server ? "serverAuth" : "serverAuth,clientAuth") ||
       !add_extension(*certificate, *issuer, NID_authority_key_identifier, "keyid:always") ||
       (!subject.hosts.empty() && !add_hosts(*certificate, subject.hosts)))
-    return failed("no certificate could be made for " + subject.name);
+    return failed("could not create a certificate for " + subject.name);
   return finish_certificate(*certificate, *issuer, *ours);
 }
 
@@ -261,7 +263,7 @@ Result<std::string> fingerprint(const std::string& pem) {
   unsigned char digest[EVP_MAX_MD_SIZE] = {};
   unsigned int size = 0;
   if (!certificate || ::X509_digest(certificate.get(), ::EVP_sha256(), digest, &size) != 1)
-    return failed("this is no certificate");
+    return failed("invalid certificate");
   return std::string(reinterpret_cast<const char*>(digest), size);
 }
 

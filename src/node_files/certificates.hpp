@@ -1,4 +1,4 @@
-// The cluster's own certificate authority, and what it signs. PEM in and out.
+// The cluster's own certificate authority (CA) and the certificates that it signs. All input and output is PEM.
 #pragma once
 
 #include <chrono>
@@ -15,25 +15,26 @@ struct Authority {
   std::string certificate, key;
 };
 Result<Authority> make_authority();
-// A new one to follow `former`. Its `certificate` has two: its key as `former` signs it, then as it does itself.
+// Creates the CA that succeeds `former`. Its `certificate` holds two certificates for the new key: one signed by
+// `former`, followed by a self-signed one.
 Result<Authority> make_successor(const Authority& former);
-// By the name in the first certificate: make_authority() has made it, make_successor() has, or neither.
+// Tells from the first certificate's name whether make_authority() created it, make_successor() did, or neither.
 enum class AuthorityKind { kFirst, kSuccessor, kForeign };
 AuthorityKind kind_of_authority(const std::string& certificate);
 
 Result<std::string> make_key();
-// A request for a certificate (PKCS #10), which proves that whoever sends it has the key.
+// Creates a certificate signing request (PKCS #10), which proves that the sender has the key.
 Result<std::string> make_request(const std::string& key);
 
 struct Subject {
   std::string name;                // of the member
-  std::vector<std::string> hosts;  // names and addresses by which it is reached
-  bool is_only_server = false;     // so it lets nobody into the store or the API
+  std::vector<std::string> hosts;  // the names and addresses that clients use to reach it
+  bool is_only_server = false;     // not valid as a client certificate for the store or the API
 };
 // The error tells what is wrong with the request.
 Result<std::string> sign(const std::string& request, const Subject& subject, const Authority& authority);
 
-// Only the signature is looked at: an expired certificate counts too.
+// Checks only the signature, so an expired certificate passes too.
 bool is_signed_by(const std::string& certificate, const Authority& authority);
 
 // The names and addresses that a certificate is valid for.

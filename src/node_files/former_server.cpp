@@ -18,7 +18,7 @@ namespace json = boost::json;
 constexpr const char *kSuperuser = "matriarch", *kReplicator = "matriarch_replicator",
                      *kRewinder = "matriarch_rewinder";
 
-// What the configuration of a cluster's first node or the agent decides, and what a standby alone needs.
+// Parameters that the first node's configuration or the agent sets, and those that only a standby needs.
 constexpr std::array<std::string_view, 20> kNotKept{"archive_cleanup_command",
                                                     "cluster_name",
                                                     "config_file",
@@ -40,14 +40,15 @@ constexpr std::array<std::string_view, 20> kNotKept{"archive_cleanup_command",
                                                     "wal_log_hints",
                                                     "synchronous_standby_names"};
 
-// An entry of pg_hba.conf without its comment. A quoted '#' begins none, but is too rare to be told apart.
+// Strips the comment from an entry of pg_hba.conf. A quoted '#' starts no comment, but that case is too rare to handle.
 std::string without_comment(std::string entry) {
   entry.erase(std::min(entry.find('#'), entry.size()));
   entry.erase(entry.find_last_not_of(" \t") + 1);
   return entry;
 }
 
-// "@file" among the databases or users. Other hosts do not have it, and here it would be looked for elsewhere.
+// Detects "@file" among the databases or users. Other hosts lack the file, and this host would look for it in another
+// directory.
 bool names_a_file(const std::string& line) {
   const std::string entry = without_comment(line);
   for (std::size_t at = entry.find('@'); at != std::string::npos; at = entry.find('@', at + 1)) {
@@ -66,7 +67,7 @@ bool listened_here_alone(const FormerServer& server) {
   return addresses.empty() || addresses == "localhost" || addresses == "127.0.0.1" || addresses == "::1";
 }
 
-// Harmless as long as the network did not reach the server.
+// Such an entry was harmless as long as the server was not reachable over the network.
 bool trusts_the_network(const std::string& line) {
   const std::string entry = without_comment(line);
   const bool is_of_this_host = entry.starts_with("local") || entry.contains("127.0.0.1") || entry.contains("::1") ||
@@ -78,27 +79,29 @@ std::optional<std::string> refusal(const FormerServer& server) {
   for (const auto* file : {&server.hba, &server.ident}) {
     const auto found = std::find_if(file->begin(), file->end(), names_a_file);
     if (found != file->end())
-      return fmt::format("{} names a file that the other nodes would not have ({}): put its content there first",
-                         file == &server.hba ? "pg_hba.conf" : "pg_ident.conf", *found);
+      return fmt::format(
+          "{} refers to a file that the other nodes would not have ({}): replace the reference with the file's content "
+          "first",
+          file == &server.hba ? "pg_hba.conf" : "pg_ident.conf", *found);
   }
   const auto open = std::ranges::find_if(server.hba, trusts_the_network);
   if (open != server.hba.end() && listened_here_alone(server))
     return fmt::format(
-        "pg_hba.conf lets everybody in without a password ({}). Until now the server listened on this "
-        "host alone, but a cluster is reached over the network: change that entry first",
+        "pg_hba.conf allows remote connections without a password ({}). So far the server has listened only on "
+        "localhost, but a cluster listens on the network: change that entry first",
         *open);
   const auto with_tls = std::ranges::find_if(
       server.hba, [](const std::string& line) { return line.starts_with("hostssl") && trusts_the_network(line); });
   if (with_tls != server.hba.end() && !model::parse_server_boolean(parameter(server, "ssl")).value_or(false))
     return fmt::format(
-        "pg_hba.conf lets everybody in without a password ({}). Until now the server had no TLS, but a cluster has: "
-        "change that entry first",
+        "pg_hba.conf allows remote connections without a password ({}). So far the entry has had no effect because ssl "
+        "is off, but the cluster enables TLS: change that entry first",
         *with_tls);
   return std::nullopt;
 }
 
 json::array access(const FormerServer& server) {
-  // "md5" lets in who has either kind of password.
+  // The method "md5" accepts both MD5 and SCRAM passwords.
   const char* method = parameter(server, "password_encryption") == "md5" ? "md5" : "scram-sha-256";
   json::array entries;
   const auto add = [&](const char* format, auto... names) {
@@ -119,14 +122,14 @@ void name_users(json::object& postgresql) {
     users[role].as_object()["username"] = name;
 }
 
-// With synchronous_commit local or off no commit waits for a standby, and synchronous replication would be a promise
-// without content.
+// With synchronous_commit set to local or off, no commit waits for a standby, so synchronous replication would
+// guarantee nothing.
 bool waits_for_nobody(const FormerServer& server) {
   const std::string commit = parameter(server, "synchronous_commit");
   return commit == "local" || commit == "off";
 }
 
-// The parameters that all nodes share have a least value.
+// The parameters that all nodes share have minimum values.
 bool is_acceptable(const std::string& name, const std::string& value) {
   settings::Parameters parameters;
   settings::Complaints complaints;
@@ -151,7 +154,7 @@ Result<json::object> taking_over(json::object configuration, const FormerServer&
   auto& postgresql = configuration["postgresql"].as_object();
   name_users(postgresql);
   auto parameters = shared_parameters(server);
-  // Those in the node's own section would win.
+  // Values in the node's own section would override the shared ones.
   auto& own = postgresql["parameters"].as_object();
   for (const char* name : {"unix_socket_directories", "ssl_ca_file"}) {
     if (parameters.contains(name)) own.erase(name);
@@ -173,31 +176,34 @@ std::vector<std::string> changes_for(const FormerServer& server) {
   std::vector<std::string> changes;
   if (listened_here_alone(server))
     changes.emplace_back(
-        "it listened on this host alone; now the network reaches it, and pg_hba.conf decides who gets in");
+        "the server listened only on localhost; it now listens on the network, and pg_hba.conf controls access");
   const std::string certificate = parameter(server, "ssl_cert_file");
   if (parameter(server, "ssl") == "on" && !certificate.contains("snakeoil"))
-    changes.push_back(fmt::format("clients meet a certificate of the cluster instead of {}", certificate));
+    changes.push_back(
+        fmt::format("clients are presented a certificate from the cluster's CA instead of {}", certificate));
   if (!parameter(server, "synchronous_standby_names").empty())
     changes.emplace_back(
-        "commits wait for no standby until a node has joined: the cluster decides which are synchronous");
+        "commits do not wait for a standby until another node has joined; the cluster then manages "
+        "synchronous_standby_names");
   if (waits_for_nobody(server))
-    changes.push_back(fmt::format("commits wait for a standby once there is one: synchronous_commit was {}",
+    changes.push_back(fmt::format("commits wait for a standby as soon as there is one; synchronous_commit was {}",
                                   parameter(server, "synchronous_commit")));
   for (const auto& slot : server.slots)
     changes.push_back(
-        fmt::format("the replication slot {0} is kept on every node. If nobody reads it any more it fills the "
-                    "disk: matriarch edit-config -s slots.{0}=null",
+        fmt::format("replication slot {0} is kept on every node. If it is no longer consumed, WAL will fill the disk. "
+                    "To drop it, run: matriarch edit-config -s slots.{0}=null",
                     std::string_view(slot.key())));
   for (const char* name : {"shared_preload_libraries", "archive_command", "ssl_ca_file", "ssl_crl_file"}) {
     const std::string value = parameter(server, name);
     if (!value.empty() && value != "(disabled)")
-      changes.push_back(fmt::format("other hosts need this before they join: {} = {}", name, value));
+      changes.push_back(
+          fmt::format("before other hosts join, they need the files or programs used by {} = {}", name, value));
   }
   for (const auto& locale : server.locales)
-    changes.push_back("other hosts need this before they join: the locale " + locale);
+    changes.push_back("before other hosts join, they need the locale " + locale);
   for (const auto& directory : server.tablespaces)
-    changes.push_back(
-        fmt::format("other hosts need this before they join, empty and owned by postgres: {}", directory));
+    changes.push_back(fmt::format(
+        "before other hosts join, they need this tablespace directory, empty and owned by postgres: {}", directory));
   return changes;
 }
 

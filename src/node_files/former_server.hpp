@@ -1,4 +1,4 @@
-// A server that ran on this host before its cluster was made: what of it stays.
+// What is kept of a server that ran on this host before it became the first node of a cluster.
 #pragma once
 
 #include <boost/json.hpp>
@@ -14,23 +14,24 @@ namespace matriarch::node_files {
 struct FormerServer {
   bool is_standby = false;
   std::uint16_t port = 0;
-  std::map<std::string, std::string> parameters;  // set for the whole server, and listen_addresses, password_encryption
+  std::map<std::string, std::string> parameters;  // set server-wide, plus listen_addresses and password_encryption
   std::vector<std::string> hba, ident;            // entries of pg_hba.conf and pg_ident.conf
   std::vector<std::string> tablespaces;           // directories
-  boost::json::object slots;                      // as the key `slots` has them
+  boost::json::object slots;                      // in the format of the key `slots`
   std::vector<std::string> unlogged = {};         // tables that may have rows, and sequences, as "DATABASE: NAME"
-  std::vector<std::string> locales = {};          // of its databases, unless every host has them
+  std::vector<std::string> locales = {};          // of its databases, except those that every host has
 };
 
-// `configuration` is that of a cluster's first node. The agents get users of their own there, which no client or
-// standby of before can have. The error names what would not work any more.
+// Adapts `configuration`, which is that of a cluster's first node, to the server. The agents get their own roles, which
+// no existing client or standby can be using. The error names what would stop working.
 Result<boost::json::object> taking_over(boost::json::object configuration, const FormerServer& server);
 
-// What is different afterwards, a sentence each.
+// What changes for the server, one sentence for each change.
 std::vector<std::string> changes_for(const FormerServer& server);
 
-// A file in the directory of a new node's store: while it is there, a cluster of one may be founded although there are
-// data already. It is lost with the directory, so that a node which lost its store founds no second cluster.
+// A file in a new node's consensus directory. While it exists, the node may found a single-node cluster although its
+// data directory is not empty. The file disappears with the directory, so a node that has lost its store does not found
+// a second cluster.
 std::string founding_permit(const std::string& store_directory);
 
 }  // namespace matriarch::node_files

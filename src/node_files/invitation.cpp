@@ -16,7 +16,7 @@ namespace matriarch::node_files {
 namespace {
 
 constexpr std::size_t kIdSize = 6, kSecretSize = 16, kFingerprintSize = 32;
-constexpr std::string_view kBeginning = "M1";  // and no token looks like an option
+constexpr std::string_view kBeginning = "M1";  // also keeps a token from looking like an option
 constexpr std::size_t kMostKept = 100;
 constexpr std::chrono::hours kRememberedFor(24);
 
@@ -62,7 +62,7 @@ Result<Invitation> make_invitation(const std::string& authority_certificate) {
   auto authority = fingerprint(authority_certificate);
   if (!authority) return std::unexpected(authority.error());
   unsigned char bytes[kIdSize + kSecretSize] = {};
-  if (::RAND_bytes(bytes, sizeof bytes) != 1) return std::unexpected(std::string("no random numbers"));
+  if (::RAND_bytes(bytes, sizeof bytes) != 1) return std::unexpected(std::string("could not generate random numbers"));
   const std::string random(reinterpret_cast<const char*>(bytes), sizeof bytes);
   return Invitation{
       .id = random.substr(0, kIdSize), .secret = random.substr(kIdSize), .fingerprint = std::move(*authority)};
@@ -74,10 +74,10 @@ std::string to_token(const Invitation& invitation) {
 }
 
 std::optional<Invitation> parse_token(std::string_view token) {
-  std::string unwrapped(token);  // a mail breaks long lines
+  std::string unwrapped(token);  // email clients wrap long lines
   std::erase_if(unwrapped, [](unsigned char letter) { return std::isspace(letter) != 0; });
   token = unwrapped;
-  if (token.starts_with("\xEF\xBB\xBF")) token.remove_prefix(3);  // of a file saved on Windows
+  if (token.starts_with("\xEF\xBB\xBF")) token.remove_prefix(3);  // the byte order mark of a file saved on Windows
   if (!token.starts_with(kBeginning)) return std::nullopt;
   const auto bytes = net::base64_decode(out_of_words(std::string(token.substr(kBeginning.size()))));
   if (!bytes || bytes->size() != kIdSize + kSecretSize + kFingerprintSize) return std::nullopt;
@@ -95,7 +95,8 @@ Result<boost::json::object> with_invitation(boost::json::object kept, const Invi
                                             model::WallTime expires_at, model::WallTime now) {
   kept = remembered(kept, now);
   if (kept.size() >= kMostKept)
-    return std::unexpected(fmt::format("{} invitations were given since yesterday, which is the most", kMostKept));
+    return std::unexpected(fmt::format(
+        "the limit of {} join tokens has been reached; a token counts until one day after it expires", kMostKept));
   kept[net::base64_encode(invitation.id)] = {{"secret_sha256", net::base64_encode(sha256(invitation.secret))},
                                              {"expires_at", in_seconds(expires_at)}};
   return kept;
@@ -107,10 +108,10 @@ Result<boost::json::object> with_guest(boost::json::object kept, const Invitatio
   const std::string expected = value != nullptr ? model::text_at(*value, "secret_sha256") : "";
   const std::string given = net::base64_encode(sha256(invitation.secret));
   if (expected.size() != given.size() || ::CRYPTO_memcmp(expected.data(), given.data(), given.size()) != 0)
-    return std::unexpected(std::string("this cluster gave no such token, or it ended more than a day ago"));
+    return std::unexpected(std::string("this token was not issued by this cluster, or it expired more than a day ago"));
   auto& entry = value->get_object();
   if (const auto by = model::text_at(entry, "used_by"); !by.empty())
-    return std::unexpected(fmt::format("this token was used already, by {}; each lets one node in", by));
+    return std::unexpected(fmt::format("this token was already used by {}; each token admits only one node", by));
   if (end_of(*value) <= in_seconds(now)) return std::unexpected(std::string("this token has expired"));
   entry["used_by"] = member;
   return kept;

@@ -30,7 +30,7 @@ std::vector<UsedCertificate> certificates_in(const model::Settings& settings) {
     add("store", embedded->tls.certfile, embedded->tls.keyfile);
   if (!altered_by_hand(settings).empty()) return used;
   const auto& parameters = settings.postgresql.parameters;
-  const std::filesystem::path data = settings.postgresql.data_dir;  // PostgreSQL's relative paths begin there
+  const std::filesystem::path data = settings.postgresql.data_dir;  // PostgreSQL resolves relative paths from here
   if (const auto certificate = parameters.find("ssl_cert_file"); certificate != parameters.end()) {
     const auto key = parameters.find("ssl_key_file");
     add("PostgreSQL", data / certificate->second, data / (key == parameters.end() ? "server.key" : key->second));
@@ -39,7 +39,8 @@ std::vector<UsedCertificate> certificates_in(const model::Settings& settings) {
 }
 
 Result<bool> is_ours(const UsedCertificate& one, const model::Settings& settings, const Authority& authority) {
-  if (one.keyfile.empty() || one.keyfile == one.certfile) return false;  // somebody has put the key inside
+  // the user has put the key into the certificate file
+  if (one.keyfile.empty() || one.keyfile == one.certfile) return false;
   const std::filesystem::path made = host::Files(settings.scope).certificate;
   if (one.certfile == std::filesystem::path(settings.authority_keyfile).replace_filename(made.filename())) return true;
   return read_pem(one.certfile).transform([&](const std::string& pem) {

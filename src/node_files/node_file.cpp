@@ -19,7 +19,7 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::string_view kHidden = "(made when this is run)";
+constexpr std::string_view kHidden = "(generated when the command runs)";
 
 std::string everywhere(const Place& place, std::uint16_t port) {
   return model::host_and_port({place.address.find(':') == std::string::npos ? "0.0.0.0" : "::", port});
@@ -71,7 +71,7 @@ json::object postgresql_section(const std::string& cluster, const Place& place, 
 json::object bootstrap_section(Pace pace) {
   const json::array access{"local all all peer", "local replication replicator scram-sha-256",
                            "hostssl all all all scram-sha-256", "hostssl replication replicator all scram-sha-256"};
-  // Before 14 passwords would be stored as md5, which those lines refuse.
+  // Before PostgreSQL 14, passwords would be stored as MD5, which these pg_hba entries refuse.
   const json::object postgresql{{"use_pg_rewind", true},
                                 {"pg_hba", access},
                                 {"parameters", json::object{{"password_encryption", "scram-sha-256"}}}};
@@ -92,7 +92,7 @@ std::string host_in(const json::object* section, std::string_view key) {
   return address ? address->host : std::string();
 }
 
-// `from` is this node's host; a name or wildcard that all nodes have in common stays.
+// `from` is this node's host. A name or wildcard that all nodes share is left unchanged.
 void move_address(json::object* section, std::string_view key, const std::string& from, const std::string& to) {
   const auto address = settings::parse_host_port(model::text_at(section, key), 1);
   if (address && address->host == from) (*section)[key] = model::host_and_port({to, address->port});
@@ -105,11 +105,11 @@ void name_peers(json::object& tree, const json::array& peers) {
 }  // namespace
 
 Result<std::string> make_password() {
-  // Letters and digits alone need no quotes anywhere. The remainder favours none by more than 1 in 4.
+  // Letters and digits never need quoting. The modulo bias favours no character by more than 1 in 4.
   constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
   std::array<unsigned char, 32> bytes{};
   if (::RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1)
-    return std::unexpected(std::string("no random numbers"));
+    return std::unexpected(std::string("could not generate random numbers"));
   std::string password;
   for (const unsigned char byte : bytes) password += kAlphabet[byte % kAlphabet.size()];
   return password;
@@ -158,7 +158,7 @@ json::object first_node(const std::string& cluster, const Place& place, const Pa
 
 json::object another_node(const json::object& own, const Place& place, const json::array& peers) {
   json::object tree = own;
-  tree.erase("bootstrap");  // read when a cluster is made
+  tree.erase("bootstrap");  // only read when a cluster is created
   tree.erase("tags");
   tree["name"] = place.name;
   auto *api = model::section_at(tree, "restapi"), *embedded = model::section_at(tree, "embedded"),
@@ -262,7 +262,7 @@ std::map<std::string, std::string> credential_files(const json::object& configur
   const auto put = [&](const std::string& path, const std::string& content) {
     if (!path.empty() && !content.empty()) files[path] = content;
   };
-  // Servers send their authority along, so that a new node can compare it with its token.
+  // Servers send the CA certificate with their own, so that a new node can compare it with its token.
   const std::string chain = credentials.certificate + credentials.authority.certificate;
   for (const char* name : {"restapi", "embedded"}) {
     const auto* section = model::section_at(tree, name);

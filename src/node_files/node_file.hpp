@@ -1,4 +1,4 @@
-// Configurations made by a program: that of a cluster's first node, and those of the nodes that join it.
+// Generates the configuration of a cluster's first node, and of the nodes that join it.
 #pragma once
 
 #include <boost/json.hpp>
@@ -16,13 +16,13 @@ namespace matriarch::node_files {
 // What differs from node to node.
 struct Place {
   std::string name;     // of the member
-  std::string address;  // by which the others reach it
+  std::string address;  // the address that other nodes use
   std::string data_dir, bin_dir;
   std::uint16_t port = 5432;
-  std::vector<std::string> tls_names;  // for its certificate, beside those of its host
-  std::int64_t memory = 0;             // bytes that it may have of a shared host; 0: all
+  std::vector<std::string> tls_names;  // for its certificate, in addition to the host's names
+  std::int64_t memory = 0;             // bytes that it may use on a shared host; 0: all
   host::NodePorts other_ports = {};
-  bool is_beside = false;  // its host may have the node of another cluster
+  bool is_beside = false;  // its host may also run a node of another cluster
 };
 
 struct Passwords {
@@ -31,39 +31,40 @@ struct Passwords {
 Result<std::string> make_password();
 Result<Passwords> make_passwords();
 
-// How soon a silent primary is replaced (docs/fast-failover.md).
+// How soon an unreachable primary is replaced (docs/fast-failover.md).
 enum class Pace { kCalm, kFast };
 
-// Of the databases that initdb makes. Empty: UTF-8, sorted by code points, or what goes with the other.
+// The locale and encoding for initdb. If both are empty, the result is UTF-8 sorted by code point. If one is empty, it
+// is chosen to match the other.
 struct Language {
   std::string locale, encoding;
 };
 boost::json::array initdb_options(const Language& language);
 
-// Synchronous, and everything that crosses the network is encrypted and verified.
+// Replication is synchronous, and all network traffic is encrypted and verified.
 boost::json::object first_node(const std::string& cluster, const Place& place, const Passwords& passwords,
                                Pace pace = Pace::kCalm);
 
-// The same cluster, another node. `peers`: members of the embedded store that it can join by. An empty `data_dir` or
-// `bin_dir` is as on the node whose configuration `own` is.
+// The configuration of another node of the same cluster. `peers` are members of the embedded store through which it can
+// join. An empty `data_dir` or `bin_dir` is copied from `own`.
 boost::json::object another_node(const boost::json::object& own, const Place& place, const boost::json::array& peers);
-// Makes a result of another_node() the first node of the second site, which begins with that dynamic configuration.
+// Turns a result of another_node() into the first node of the DR site, which starts with this dynamic configuration.
 void begin_second_site(boost::json::object& configuration, boost::json::object dynamic);
 void set_memory(boost::json::object& configuration, const Place& place);
-// Each member of a new cluster fits its parameters to its host. All have the same max_worker_processes, which leaves
-// the first one's `cores` to queries, and four to replication and extensions.
+// Makes each member of a new cluster derive its parameters from its host. All members share one max_worker_processes:
+// the first node's `cores` for queries, plus four for replication and extensions.
 void derive_parameters(boost::json::object& configuration, int cores);
-// What model/server_log.hpp has, for a new server of that version.
+// Applies the settings of model/server_log.hpp that a new server of this version supports.
 void log_and_watch_clients(boost::json::object& configuration, int major_version);
-// For the day when pg_cron is loaded: by default its jobs log in without a password, which our pg_hba refuses.
+// In case pg_cron is loaded later: by default its jobs connect without a password, which our pg_hba refuses.
 void let_cron_run_jobs(boost::json::object& configuration);
-// Whatever listens on all IPv4 addresses does so on IPv6 too, if `address` is of that kind.
+// If `address` is an IPv6 address, everything that listens on all IPv4 addresses also listens on IPv6.
 void listen_on_kind_of(const std::string& address, boost::json::object& configuration);
-// Those that it names to listen on.
+// The ports that the configuration listens on.
 std::set<std::uint16_t> ports_in(const boost::json::object& configuration);
-// With PostgreSQL on another port.
+// Changes PostgreSQL's port in the configuration.
 void move_port(boost::json::object& configuration, std::uint16_t port);
-// Of a node that votes and has no data: no password of PostgreSQL is in it.
+// The configuration of a witness, which votes and has no data. It contains no PostgreSQL password.
 boost::json::object witness(const boost::json::object& own, const Place& place, const boost::json::array& peers);
 
 // What is written to the files that a configuration names.
@@ -74,7 +75,7 @@ struct Credentials {
 std::map<std::string, std::string> credential_files(const boost::json::object& configuration,
                                                     const Credentials& credentials);
 
-// For a person who wants to see it before it is written.
+// Hides the passwords, so that the configuration can be shown before it is written.
 boost::json::object without_passwords(boost::json::object configuration);
 
 }  // namespace matriarch::node_files

@@ -24,9 +24,10 @@ Result<std::uint16_t> read_port(std::string_view text) {
   std::uint16_t port = 0;
   const auto [end, error] = std::from_chars(text.begin(), text.end(), port);
   if (error != std::errc{} || end != text.end() || port < 1024)
-    return std::unexpected(fmt::format("'{}' is no port from 1024 to 65535", text));
+    return std::unexpected(fmt::format("'{}' is not a port number from 1024 to 65535", text));
   if (const host::NodePorts own; std::ranges::contains(own.all(), port))
-    return std::unexpected(fmt::format("the node needs {} for its {}", port, port == own.api ? "REST API" : "store"));
+    return std::unexpected(
+        fmt::format("port {} is reserved for the node's {}", port, port == own.api ? "REST API" : "store"));
   return port;
 }
 
@@ -36,7 +37,7 @@ Result<std::int64_t> read_memory(std::string_view text) {
   const std::string unit = spelt.substr(unit_at, 1), ending = spelt.substr(unit_at + unit.size());
   const auto number = model::parse_real(settings::trimmed(std::string_view(spelt).substr(0, unit_at)));
   if (!number || unit.empty() || !(ending.empty() || ending == "b" || ending == "i" || ending == "ib"))
-    return std::unexpected(fmt::format("'{}' is no size such as 512MB or 4GB", text));
+    return std::unexpected(fmt::format("'{}' is not a valid size. Examples: 512MB, 4GB", text));
   const double megabytes = *number * (unit == "m" ? 1 : unit == "g" ? 1 << 10 : 1 << 20);
   if (!(megabytes >= 128 && megabytes <= 1 << 26))
     return std::unexpected(fmt::format("'{}' is not between 128MB and 64TB", text));
@@ -47,28 +48,27 @@ Result<std::string> read_directory(std::string_view text) {
   std::string path = settings::whole_path(settings::trimmed(text));
   if (const auto why = settings::why_not_text(path)) return std::unexpected("the path " + *why);
   if (path.find_first_of("\t\r\n") != std::string::npos)
-    return std::unexpected(std::string("the path has a tab or a line end in it"));
+    return std::unexpected(std::string("the path contains a tab or a line break"));
   if (!path.empty() && !path.starts_with('/'))
-    return std::unexpected(std::string("the current directory is gone: give the whole path"));
+    return std::unexpected(std::string("the current directory no longer exists: use an absolute path"));
   if (!path.contains("/..")) return path;
-  // The service may not be allowed into the directory that ".." leads out of.
+  // Resolve "..", because the service may lack permission to enter the directory before it.
   std::error_code error;
   const auto direct = std::filesystem::weakly_canonical(path, error);
   if (error) return std::unexpected(fmt::format("{}: {}", path, error.message()));
   return settings::whole_path(direct.string());
 }
 
-// Other keys are not checked: we have written them, or they come from a node that runs with them.
 Result<std::string> address_of_this_host(const std::optional<std::string>& given) {
   const auto own = host::own_addresses();
   if (!given && own.empty())
-    return std::unexpected("this host has no address that others could use: name one with --address");
+    return std::unexpected("this host has no address that other hosts could reach: specify one with --address");
   if (!given) return own.front();
   std::string host(settings::trimmed(*given));
   const bool is_name = host::is_host(host) && !host::is_ip_address(host);
   if (is_name ? host::resolves(host) : std::find(own.begin(), own.end(), host) != own.end()) return host;
-  return std::unexpected(fmt::format("--address {} {}is no address of this host, which has {}", host,
-                                     is_name ? "does not resolve, and " : "", fmt::join(own, ", ")));
+  return std::unexpected(fmt::format("--address {} {}is not an address of this host. Its addresses are: {}", host,
+                                     is_name ? "does not resolve and " : "", fmt::join(own, ", ")));
 }
 
 Result<void> check_options_in(const boost::json::object& configuration) {
@@ -82,7 +82,7 @@ Result<void> check_options_in(const boost::json::object& configuration) {
   for (const auto& complaint : settings::validate(configuration, {}, {.ignore_listen_port = true})) {
     const auto option = options.find(complaint.path);
     if (complaint.severity == settings::Severity::kError && option != options.end())
-      return std::unexpected(fmt::format("{}\nNothing was changed. Choose another with {}",
+      return std::unexpected(fmt::format("{}\nNothing was changed. Choose another value with {}",
                                          settings::to_sentence(complaint), option->second));
   }
   return {};

@@ -1,4 +1,4 @@
-// The programs that a major upgrade has given a node whose file it may not change, as in a Pod.
+// Records the new bin_dir after a major upgrade, for a node whose configuration file cannot be changed, as in a Pod.
 #pragma once
 
 #include <boost/json.hpp>
@@ -9,7 +9,7 @@
 namespace matriarch::node_files {
 
 std::string note_of_programs(const std::string& data_dir);
-// `local` is the node's configuration as it is written. The note counts while that has the same postgresql.bin_dir.
+// `local` is the node's configuration as written. The note is valid as long as its postgresql.bin_dir is unchanged.
 Result<void> note_programs(const std::string& data_dir, const boost::json::object& local, const std::string& bin_dir);
 std::optional<std::string> noted_programs(const std::string& data_dir, const boost::json::object& local);
 

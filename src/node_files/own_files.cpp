@@ -27,8 +27,8 @@ bool says_it_is_generated(const std::string& text) {
   return false;
 }
 
-// /etc/matriarch is root's, so nothing can be renamed into it. The length changes only by empty lines at the end: a
-// full disk, or a crash between the steps, leaves a file that says the old or the new.
+// Root owns /etc/matriarch, so no file can be renamed into it. The length changes only through empty lines at the end,
+// so a full disk or a crash between the steps leaves either the old or the new configuration.
 Result<void> overwrite_in_place(const std::string& path, std::size_t length, std::string content) {
   const system::Fd file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
   const auto put = [&](const std::string& bytes, std::size_t at) {
@@ -41,14 +41,14 @@ Result<void> overwrite_in_place(const std::string& path, std::size_t length, std
   if (file && put(std::string(content.size() - length, '\n'), length) && put(content, 0) &&
       ::ftruncate(file.get(), wanted) == 0)
     return {};
-  return std::unexpected(fmt::format("{} cannot be written: {}", path, std::strerror(errno)));
+  return std::unexpected(fmt::format("could not write {}: {}", path, std::strerror(errno)));
 }
 
 Result<void> rewrite_one(const std::string& path, const std::string& content) {
   std::error_code error;
   const auto real = std::filesystem::canonical(path, error);
   struct stat file{};
-  if (error || ::stat(real.c_str(), &file) != 0) return std::unexpected(path + " is gone");
+  if (error || ::stat(real.c_str(), &file) != 0) return std::unexpected(path + " no longer exists");
   const bool can_be_replaced = file.st_gid == ::getegid() && file.st_nlink == 1;
   if (can_be_replaced && system::write_atomically(real, content, file.st_mode & 0777)) return {};
   return overwrite_in_place(real, static_cast<std::size_t>(file.st_size), content);
@@ -71,7 +71,7 @@ Result<std::string> read_own_file(const std::string& path) {
   if (!text) return std::unexpected(text.error().message());
   struct stat file{};
   if (::stat(path.c_str(), &file) != 0 || file.st_uid != ::geteuid())
-    return std::unexpected(path + " does not belong to the service's user");
+    return std::unexpected(path + " is not owned by the service's user");
   if ((file.st_mode & S_IWUSR) == 0 || ::access(path.c_str(), W_OK) != 0)
     return std::unexpected(path + " is read-only");
   return std::move(*text);
@@ -80,9 +80,9 @@ Result<std::string> read_own_file(const std::string& path) {
 Result<std::string> read_own_configuration(const settings::LocalSource& source, const std::string& path) {
   if (!path.starts_with('/')) return std::unexpected("it is set by the " + path);
   if (path.starts_with("/run/") || source.environment.contains("KUBERNETES_SERVICE_HOST"))
-    return std::unexpected(path + " would not outlast a restart of its host or pod");
+    return std::unexpected(path + " would not survive a restart of its host or pod");
   auto text = read_own_file(path);
-  if (text && says_it_is_generated(*text)) return std::unexpected(path + " says that another program manages it");
+  if (text && says_it_is_generated(*text)) return std::unexpected(path + " is marked as managed by another program");
   return text;
 }
 

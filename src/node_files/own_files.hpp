@@ -1,4 +1,5 @@
-// The files of a running node that its agent may change for an operator. Everything here touches the disk.
+// The files of a running node that its agent may change on the administrator's request. Every function here accesses
+// the disk.
 #pragma once
 
 #include <map>
@@ -11,15 +12,15 @@ namespace matriarch::node_files {
 
 using FileTexts = std::map<std::string, std::string>;  // path -> content
 
-// Where a key of the local configuration stands: a path, or words such as "environment variable X".
+// Where a key of the local configuration is set: a path, or a description such as "environment variable X".
 std::string home_of(const settings::LocalSource& source, const settings::Loaded& loaded, const std::string& key);
 
-// The error says why it is not ours to write.
+// The error says why the agent may not write the file.
 Result<std::string> read_own_file(const std::string& path);
-// Also not ours: what another program would write anew, and undo the change.
+// Also refuses a file that another program would regenerate, which would undo the change.
 Result<std::string> read_own_configuration(const settings::LocalSource& source, const std::string& path);
 
-// Durable; owner, mode and links stay. Returns what the files held before.
+// Writes durably, and keeps owner, mode and links. Returns the previous contents.
 Result<FileTexts> rewrite(const FileTexts& files);
 
 }  // namespace matriarch::node_files

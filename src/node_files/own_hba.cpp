@@ -28,7 +28,7 @@ std::vector<std::string> hba_lines_in(const std::string& text) {
   return lines;
 }
 
-// Blanks and a comment do not count.
+// White space and a comment are ignored.
 std::vector<std::string> hba_words_in(const std::string& line) {
   std::vector<std::string> words;
   std::istringstream stream(line);
@@ -70,10 +70,11 @@ bool has_hba_file_elsewhere(const model::PostgresSettings& settings) {
 Result<json::object> own_hba_lists(const settings::LocalSource& source, const model::PostgresSettings& settings,
                                    const std::vector<std::string>& sought) {
   const auto loaded = settings::load(source);
-  if (!loaded.usable()) return std::unexpected(source.path + " has a mistake: `matriarch --validate-config` names it");
+  if (!loaded.usable())
+    return std::unexpected(source.path + " has an error: run `matriarch --validate-config` for details");
   json::object lists;
   const std::string path = hba_path(settings);
-  // Why it cannot be read is told by its obstacle.
+  // If the file cannot be read, "obstacle" gives the reason.
   lists["pg_hba.conf"] = hba_list(path, json::value_from(hba_lines_in(system::read_file(path, 1 << 20).value_or(""))),
                                   read_own_file(path), sought);
   for (const std::string key : {"pg_hba", "pg_hba_primary", "pg_hba_replica", "pg_hba_standby_leader"}) {
@@ -95,7 +96,7 @@ Result<FileTexts> edit_hba(const settings::LocalSource& source, const model::Pos
   if (list == nullptr || before == nullptr || position == nullptr || !position->is_int64())
     return std::unexpected(std::string(R"(a change needs "list", "before" and "at")"));
   const std::string file = model::text_at(list->get_object(), "file");
-  if (list->at("lines") != *before) return std::unexpected(file + " was changed meanwhile: try again");
+  if (list->at("lines") != *before) return std::unexpected(file + " was modified concurrently: try again");
   const bool is_yaml = key != "pg_hba.conf";
   const auto text = is_yaml ? read_own_configuration(source, file) : read_own_file(file);
   if (!text) return std::unexpected(text.error());
@@ -104,7 +105,8 @@ Result<FileTexts> edit_hba(const settings::LocalSource& source, const model::Pos
   const auto changed =
       is_yaml ? with_list_changed(*text, "postgresql." + key, at, line) : with_line_changed(*text, at, line);
   if (!changed)
-    return std::unexpected(fmt::format("that line of {} cannot be changed alone: edit the file, and reload", file));
+    return std::unexpected(
+        fmt::format("that line of {} cannot be changed automatically: edit the file and reload", file));
   return FileTexts{{file, *changed}};
 }
 

@@ -49,7 +49,8 @@ bool scram_verifies(std::string_view verifier, const std::string& password) {
          key == octets_of(verifier.substr(verifier.rfind(':') + 1));
 }
 
-// PostgreSQL normalizes a password before it makes a SCRAM verifier of it (SASLprep), unless it is not valid for that.
+// PostgreSQL normalizes a password with SASLprep before it builds a SCRAM verifier, unless SASLprep rejects the
+// password.
 std::string normalized_password(const std::string& password) {
   const std::vector<utf8proc_uint8_t> bytes(password.begin(), password.end());
   utf8proc_uint8_t* mapped = nullptr;
@@ -103,7 +104,8 @@ bool verifies(const std::string& verifier, const std::string& user, const std::s
 Result<void> edit_password(const settings::LocalSource& source, const OwnUser& user, PasswordEdit edit,
                            const std::string& password, FileTexts& files) {
   const auto loaded = settings::load(source);
-  if (!loaded.usable()) return std::unexpected(source.path + " has a mistake: `matriarch --validate-config` names it");
+  if (!loaded.usable())
+    return std::unexpected(source.path + " has an error: run `matriarch --validate-config` for details");
   for (const auto& name : user.sections) {
     const std::string section = "postgresql.authentication." + name,
                       path = home_of(source, loaded, section + ".password");
@@ -111,8 +113,8 @@ Result<void> edit_password(const settings::LocalSource& source, const OwnUser& u
     if (!text) return std::unexpected(text.error());
     auto changed = with_password(*text, section, edit, password);
     if (!changed)
-      return std::unexpected(
-          fmt::format("{}.password in {} is no plain value that could be changed alone", section, path));
+      return std::unexpected(fmt::format(
+          "{}.password in {} is not a plain YAML value and cannot be changed automatically", section, path));
     files[path] = std::move(*changed);
   }
   return {};

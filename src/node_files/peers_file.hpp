@@ -1,5 +1,5 @@
-// The nodes that this one has let in, so that it finds them again should its own consensus directory be lost: a node
-// that knows of nobody would found another cluster of the same name.
+// Records the nodes that this node has admitted, so that it can find them again if its consensus directory is lost. A
+// node that knows no peers would found another cluster of the same name.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace matriarch::node_files {
 
-// "10.0.0.2:7400"; none where there is no such file yet.
+// Returns addresses such as "10.0.0.2:7400", or none if the file does not exist yet.
 std::vector<std::string> peers_in(const std::string& file);
 model::Result<void> add_peer(const std::string& file, const std::string& address);
 

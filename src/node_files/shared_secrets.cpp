@@ -13,7 +13,8 @@ constexpr SecretPlace kPasswordOfCtl{"ctl.authentication", "password", "second_p
 
 Result<settings::Loaded> load_usable(const settings::LocalSource& source) {
   auto loaded = settings::load(source);
-  if (!loaded.usable()) return std::unexpected(source.path + " has a mistake: `matriarch --validate-config` names it");
+  if (!loaded.usable())
+    return std::unexpected(source.path + " has an error: run `matriarch --validate-config` for details");
   return loaded;
 }
 
@@ -28,7 +29,8 @@ Result<void> put_secrets(const settings::LocalSource& source, const settings::Lo
   if (changed && present.first != wanted.first) changed = with_value(*changed, first, boost::json::value(wanted.first));
   if (changed && !wanted.second.empty()) changed = with_key_beside(*changed, first, place.second, wanted.second);
   if (!changed)
-    return std::unexpected(fmt::format("{} in {} is no plain value that could be changed alone", first, path));
+    return std::unexpected(
+        fmt::format("{} in {} is not a plain YAML value and cannot be changed automatically", first, path));
   files[path] = std::move(*changed);
   return {};
 }

@@ -29,7 +29,8 @@ Result<TlsNames> parse_tls_names(const std::vector<std::string>& lists) {
   for (const auto& name : settings::split_list(all)) {
     if (name.empty()) continue;
     if (!host::is_host(name.starts_with("*.") ? name.substr(2) : name))
-      return std::unexpected(fmt::format("'{}' is no host name or address: write it without port or prefix", name));
+      return std::unexpected(
+          fmt::format("'{}' is not a host name or IP address: specify it without a port or prefix", name));
     names.insert(name);
   }
   if (names.size() > kMostNames) return std::unexpected(fmt::format("more than {} names: use a wildcard", kMostNames));

@@ -1,5 +1,5 @@
-// The YAML library tells on which line a value begins, not where it ends. So each change is tried with the few ends
-// that it may have, the nearest first, and the parser judges.
+// The YAML library reports the line on which a value begins, but not where it ends. Each change is therefore tried with
+// the few possible ends, nearest first, and parsing the result shows which is right.
 #include "node_files/yaml_edit.hpp"
 
 #include <algorithm>
@@ -118,7 +118,7 @@ class YamlEdit {
     return at;
   }
 
-  // Where the key may begin, and its colon.
+  // The possible positions of the key, each with the position of its colon.
   std::vector<std::pair<std::size_t, std::size_t>> places() const {
     std::vector<std::pair<std::size_t, std::size_t>> found;
     const std::size_t line = line_with(path_), end = next_line(line);
@@ -155,7 +155,7 @@ class YamlEdit {
   const std::string& text_;
   std::string path_, key_;
   settings::YamlDocument wanted_;
-  json::object* parent_ = nullptr;  // of the key, in `wanted_`
+  json::object* parent_ = nullptr;  // the key's mapping in `wanted_`
   std::optional<std::string> result_;
   int attempts_ = 0;
 };
@@ -201,7 +201,7 @@ std::optional<std::string> with_own_section(const std::string& yaml, const std::
       changed = YamlEdit(*changed, "matriarch." + std::string(own.begin()->key())).add(name, section);
     if (changed) return changed;
   }
-  // Nothing else is in it, or it stands on one line.
+  // The section has no other key, or is written on one line, so replace all of it.
   if (!section.empty()) own[name] = section;
   const auto rest = read->value.get_object().contains("matriarch") ? without_section(yaml, "matriarch") : yaml;
   return !rest || own.empty() ? rest : with_sections(*rest, {{"matriarch", own}});

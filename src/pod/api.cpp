@@ -41,11 +41,11 @@ json::object Api::read(const std::string& path) {
   const kubernetes::Answer answer = answer_to(io_, *client_, {.path = path});
   if (!answer.is_good()) return {};
   const auto object = model::read_json(answer.body);
-  if (!object || !object->is_object()) throw Failure("Kubernetes has answered with no object for " + path);
+  if (!object || !object->is_object()) throw Failure("Kubernetes did not return a JSON object for " + path);
   return object->get_object();
 }
 
-// A watch begins by telling of an object that exists, so no change is missed that comes before it is accepted.
+// A watch starts with an event for the existing object, so a change made before the watch is accepted is not missed.
 boost::asio::awaitable<void> Api::watch(std::string kind, std::string name) {
   const std::string path = path_of(kind) + "/" + name;
   net::OnChunk on_news = [this, path](std::string_view) {
@@ -69,7 +69,7 @@ json::object Api::find(const std::string& kind, const std::string& name) {
   io_.restart();
   io_.poll();
   if (known_.contains(path)) return known_.at(path);
-  known_.try_emplace(path);  // news that come during the read take it away again
+  known_.try_emplace(path);  // an event during the read removes this entry again
   json::object object;
   try {
     object = read(path);
@@ -84,7 +84,7 @@ json::object Api::find(const std::string& kind, const std::string& name) {
 
 json::object Api::get(const std::string& kind, const std::string& name) {
   json::object object = find(kind, name);
-  if (object.empty()) throw Failure(fmt::format("there is no {}/{} in the namespace {}", kind, name, name_space_));
+  if (object.empty()) throw Failure(fmt::format("{}/{} not found in namespace {}", kind, name, name_space_));
   return object;
 }
 
@@ -120,7 +120,7 @@ Secret Api::fill(const std::string& name, const std::function<Texts(const Secret
     patch(path_of("secrets") + "/" + name,
           {{"metadata", json::object{{"resourceVersion", present.version}}}, {"data", data}});
   }
-  throw Failure(fmt::format("somebody keeps changing the Secret {}", name));
+  throw Failure(fmt::format("could not update Secret {}: it keeps being modified concurrently", name));
 }
 
 void Api::annotate(const std::string& pod, const std::string& key, const std::string& value) {

@@ -1,4 +1,4 @@
-// The objects of Kubernetes, for code that blocks. Everything throws Failure.
+// Blocking access to Kubernetes objects. Every function throws Failure.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -29,17 +29,19 @@ class Api {
  public:
   explicit Api(std::string name_space);
 
-  // `kind` as in "pods". Empty: there is none. The object is watched, and read again only after it has changed.
+  // `kind` is a resource name such as "pods". Returns an empty object if there is none. The object is watched, and read
+  // again only after it has changed.
   json::object find(const std::string& kind, const std::string& name);
   json::object get(const std::string& kind, const std::string& name);
   bool exists(const std::string& kind, const std::string& name);  // without a watch
   Secret secret(const std::string& name);
 
-  // Writes the keys that `wanted` returns, unless they have those values. It is asked again if somebody else was first.
+  // Writes the keys that `wanted` returns, unless they already have those values. After a conflicting write, `wanted`
+  // is called again.
   Secret fill(const std::string& name, const std::function<Texts(const Secret&)>& wanted);
   void annotate(const std::string& pod, const std::string& key, const std::string& value);
 
-  // Whether an object that was found has changed within that time, or since the last call.
+  // Waits up to `limit`. Returns whether a watched object has changed during the wait or since the last call.
   bool await_change(model::Milliseconds limit);
   boost::asio::io_context& io() { return io_; }
 

@@ -27,7 +27,7 @@ std::string password_of_owner(Pod& pod, const Application& app) {
   const Secret secret = app.secret.empty() ? pod.api.fill(pod.release + "-app", make) : pod.api.secret(app.secret);
   std::string password = without_line_end(secret["password"]);
   if (password.empty() || model::is_placeholder(password))
-    throw Failure(fmt::format("the Secret {} has no key `password`, or only a placeholder there", secret.name));
+    throw Failure(fmt::format("the key `password` of Secret {} is missing or holds a placeholder", secret.name));
   return password;
 }
 
@@ -39,9 +39,10 @@ bool make_owner(Pod& pod, operations::Session& session, const model::Credentials
   if (found.empty() || found[0][1].starts_with(kMarkOfOwner))
     return apply_password(pod, session, {owner, "password", kMarkOfOwner}, "");
   if (node_files::verifies(found[0][0], owner.username, owner.password)) return true;
-  throw Failure(fmt::format(
-      "the role {} exists with another password. Name another app.owner, or hand it over by: COMMENT ON ROLE {} IS {}",
-      owner.username, session.connection().identifier(owner.username), sql_literal(kMarkOfOwner)));
+  throw Failure(
+      fmt::format("role {} already exists with another password. Choose another app.owner, or let Matriarch manage the "
+                  "role by running: COMMENT ON ROLE {} IS {}",
+                  owner.username, session.connection().identifier(owner.username), sql_literal(kMarkOfOwner)));
 }
 
 void make_database(operations::Session& session, const Application& app) {
@@ -53,7 +54,7 @@ void make_database(operations::Session& session, const Application& app) {
   if (owner.empty()) session.ask(fmt::format("CREATE DATABASE {} OWNER {}", database, role));
   if (!owner.empty() && owner.front() != app.owner)
     throw Failure(
-        fmt::format("the database {} belongs to {}. Name that as app.owner, or run: ALTER DATABASE {} OWNER TO {}",
+        fmt::format("database {} is owned by {}. Set app.owner to that role, or run: ALTER DATABASE {} OWNER TO {}",
                     app.database, owner.front(), database, role));
 }
 
@@ -92,9 +93,10 @@ void follow_application(Pod& pod, const model::Settings& settings) {
     return wanted;
   });
   if (!has_password) {
-    throw Failure(fmt::format(
-        "the password in the Secret {} was revoked by ALTER ROLE {}, and is not set again: put a new password there",
-        app.secret.empty() ? pod.release + "-app" : app.secret, app.owner));
+    throw Failure(
+        fmt::format("the password in Secret {} was revoked by ALTER ROLE {} and will not be set again: put a new "
+                    "password in the Secret",
+                    app.secret.empty() ? pod.release + "-app" : app.secret, app.owner));
   }
 }
 

@@ -1,4 +1,4 @@
-// The repositories that the values name.
+// The backup repositories named in the chart's values.
 #pragma once
 
 #include "node_files/backup_repository.hpp"
@@ -6,14 +6,14 @@
 
 namespace matriarch::pod {
 
-// With the keys of its Secret.
+// Includes the credentials from the repository's Secret.
 node_files::BackupConfiguration configuration_of(Pod& pod, const Repository& repository);
 
-// Gives a new volume pgBackRest's file. The members replace it if they have a newer one.
+// Writes pgBackRest's file to a new volume. The members replace it if they have a newer one.
 void begin_backup_file(Pod& pod, const model::Settings& settings);
 
 bool has_backups(const model::Cluster& cluster);
-// Also when the repository, its options or its Secret have changed.
+// Also true if the repository, its options or its Secret have changed.
 bool needs_backup_setup(Pod& pod, const model::Cluster& cluster);
 void set_up_backups(Pod& pod);
 

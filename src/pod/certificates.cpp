@@ -8,7 +8,7 @@ namespace {
 
 constexpr const char* kAuthorityKeyFile = "tls/ca.key";
 
-// One that was deleted comes back from this Pod's volume: clients trust it.
+// If the Secret was deleted, the CA is restored from this Pod's volume, because clients trust it.
 node_files::Authority cluster_authority(Pod& pod) {
   const Secret secret = pod.api.fill(pod.release + "-authority", [](const Secret& present) {
     if (!present["ca.crt"].empty() && !present["ca.key"].empty()) return Texts();
@@ -34,7 +34,7 @@ bool certificate_fits(const std::string& certificate, const Words& names, const 
          operations::without(names, node_files::hosts_in(certificate)).empty();
 }
 
-// Key and certificate share a file, so that nobody reads the one without the other.
+// The key and the certificate share a file, so that a reader always gets a matching pair.
 std::string own_pair(const Pod& pod, const Values& values, const node_files::Authority& authority) {
   const std::string nodes = pod.release + "-nodes";
   const Words names =

@@ -1,5 +1,5 @@
-// Each Pod signs its own certificate with the authority in the Secret RELEASE-authority, which the first one makes.
-// PostgreSQL shows that too, unless the user has a Secret with another.
+// Each Pod signs its own certificate with the CA in the Secret RELEASE-authority, which the first Pod creates.
+// PostgreSQL presents the same certificate, unless the user supplies another in a Secret.
 #pragma once
 
 #include "pod/pod.hpp"
@@ -9,10 +9,10 @@ namespace matriarch::pod {
 // Returns whether a file has changed.
 bool follow_certificates(Pod& pod);
 
-// Keeps a certificate in the Secret RELEASE-pooler: the poolers never get the authority's key.
+// Keeps a certificate in the Secret RELEASE-pooler, so that the poolers never get the CA's key.
 void sign_for_poolers(Pod& pod);
 
-// What a client must trust. Empty: the user's Secret does not tell.
+// The CA certificate that clients must trust. Empty if the user's Secret has none.
 std::string authority_for_clients(Pod& pod);
 
 }  // namespace matriarch::pod

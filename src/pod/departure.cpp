@@ -1,4 +1,5 @@
-// While this runs, the node still serves. So Pods that end together keep the majority, and leave it one by one.
+// The node keeps serving while this code runs. Pods that terminate together therefore keep the quorum, and leave the
+// store one by one.
 #include "pod/membership.hpp"
 #include "pod/programs.hpp"
 #include "system/wait.hpp"
@@ -8,7 +9,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The first that an update has replaced already; else the first of all, which is replaced last.
+// Prefers the first Pod that an update has already replaced, and otherwise the first Pod of all, which is replaced
+// last.
 std::string choose_successor(Pod& pod, const model::Cluster& cluster) {
   const std::string revision = model::text_by_path(pod.api.get("statefulsets", pod.release), "status.updateRevision");
   std::vector<json::object> siblings = pod.ready_siblings();
@@ -18,7 +20,7 @@ std::string choose_successor(Pod& pod, const model::Cluster& cluster) {
     const model::Member* member = cluster.find(model::MemberName(model::text_by_path(sibling, "metadata.name")));
     if (member != nullptr && member->is_running() && !member->tags.nofailover()) return member->name.text;
   }
-  throw Failure("no Pod that stays is ready to lead");
+  throw Failure("none of the remaining Pods is ready to become the primary");
 }
 
 void hand_over(Pod& pod, const model::Cluster& cluster) {
@@ -26,7 +28,7 @@ void hand_over(Pod& pod, const model::Cluster& cluster) {
                 choose_successor(pod, cluster)});
 }
 
-// Throws as long as it cannot.
+// Throws as long as the Pod cannot leave.
 void leave(Pod& pod) {
   auto cluster = pod.cluster();
   if (cluster->is_led_by(model::MemberName(pod.name))) {
@@ -35,12 +37,12 @@ void leave(Pod& pod) {
   }
   const model::Member* leader = cluster->leader_member();
   if (leader == nullptr || !leader->is_running() || pod.is_surplus(leader->name.text))
-    throw Failure("no Pod that stays leads yet");
+    throw Failure("none of the remaining Pods is the primary yet");
   Pod::command({"store", "remove", pod.name, "--force"});
   note_removal();
 }
 
-// Else the agent chooses the successor, when it is stopped.
+// Without this, the agent would choose the successor when it is stopped.
 void hand_over_for_update(Pod& pod) {
   const std::string revision = model::text_by_path(pod.api.get("statefulsets", pod.release), "status.updateRevision");
   if (pod.replicas() < 2 || label_of(pod.api.get("pods", pod.name), "controller-revision-hash") == revision) return;

@@ -21,7 +21,7 @@ void print_progress(const std::string& line) {
   std::cerr << line << '\n';
 }
 
-// That of the values, or one that the user has mounted pgBackRest's file for.
+// The repository in the values, or the one in a pgBackRest file that the user has mounted.
 std::optional<node_files::BackupConfiguration> own_repository(Pod& pod) {
   if (const Repository named = pod.values().backup; !named.repository.empty()) return configuration_of(pod, named);
   const auto file = node_files::read_backup_file(pod.environment);
@@ -40,13 +40,15 @@ std::string objection_of_repository(Pod& pod) {
     is_known = repository.has_value();
     has_backups = repository && setup::FirstRepository(pod.environment, print_progress, *repository).has_backups();
   });
-  if (!failure.empty()) return "no cluster is founded before it is known whether the repository has one: " + failure;
+  if (!failure.empty())
+    return "not creating a cluster until it is known whether the repository holds backups of one: " + failure;
   if (!is_known && !pod.noted(kHadBackups).empty())
-    return "this cluster had backups, so no empty one is founded. Set backup and restoreFrom in the values. To begin "
-           "empty: " +
+    return "not creating an empty cluster, because this cluster had backups. To restore it, set backup and restoreFrom "
+           "in the values. To start with an empty cluster, run: " +
            command_to_forget(pod, kHadBackups);
-  return has_backups ? "the repository has backups of this cluster, so no empty one is founded. Set restoreFrom in the "
-                       "values. To begin empty, give backup another repository or stanza"
+  return has_backups ? "not creating an empty cluster, because the repository holds backups of this cluster. To "
+                       "restore it, set restoreFrom in the values. To start with an empty cluster, choose another "
+                       "repository or stanza under backup"
                      : "";
 }
 
@@ -54,13 +56,14 @@ json::object target_of(const RestoreSource& source) {
   if (source.time.empty()) return model::encode(operations::RecoveryTarget());
   const auto time = model::parse_timestamp(source.time);
   if (!time)
-    throw Failure(
-        fmt::format("restoreFrom.time is '{}', and no time with a zone, as in 2030-05-29 14:32:00+02", source.time));
+    throw Failure(fmt::format(
+        "restoreFrom.time is '{}', which is not a timestamp with a time zone, such as 2030-05-29 14:32:00+02",
+        source.time));
   return model::encode(operations::RecoveryTarget{"time", model::format_timestamp(*time, {}, ' ')});
 }
 
-// On a host the superuser gets in by the name of its account, which a container's has not. Only this one has the
-// socket.
+// On a host, the superuser connects by peer authentication, but a container's account has another name. Trust is safe
+// because only this container has the socket.
 void trust_own_socket(json::object& shared, const std::string& superuser) {
   const json::value line(fmt::format("local all {} trust", superuser));
   for (auto& entry : shared) {
@@ -69,7 +72,7 @@ void trust_own_socket(json::object& shared, const std::string& superuser) {
   }
 }
 
-// Returns the sections of the node's file that go with that data.
+// Returns the sections of the node's file that match the recovered data.
 json::object recover(Pod& pod, const json::object& node, const model::Settings& settings) {
   const RestoreSource source = pod.values().restore;
   const model::PostgresSettings& own = settings.postgresql;
@@ -86,12 +89,12 @@ json::object recover(Pod& pod, const json::object& node, const model::Settings& 
   must(system::make_private_directory(own.data_dir));
   setup::FirstRepository repository(pod.environment, print_progress, configuration_of(pod, source));
   repository.choose_system(target_of(source), !source.takes_over, place);
-  // The note in the Secret is lost with the namespace, and values that were left as they are would go back in time
+  // The note in the Secret is lost with the namespace, and unchanged values would then take the cluster back in time
   // again.
   if (source.takes_over && !source.time.empty() && repository.former_restore() == source.time)
     throw Failure(
-        "the cluster in this repository was itself restored to that time, and has served since. Take restoreFrom.time "
-        "out for its newest data, or write it in another way to go back there");
+        "the cluster in this repository was already restored to that time, and has been in service since. Remove "
+        "restoreFrom.time to restore its latest data, or write the same time in another format to restore to it again");
   repository.plan(place);
   setup::begin_from_backup(configuration, place, source.stanza, !source.takes_over);
   repository.recover(place, configuration, false);
@@ -122,25 +125,26 @@ void note_for_founding(Pod& pod, const model::Cluster& cluster) {
 
 std::string why_not_to_found(Pod& pod, const model::Settings& settings) {
   if (const std::string keys = model::keys_with_placeholders(settings); !keys.empty())
-    return "no cluster is founded with CHANGE-ME as a secret: change the Secret, for " + keys;
+    return "not creating a cluster while a secret is still CHANGE-ME. Change these in the Secret: " + keys;
   if (has_data(settings))
     return fmt::format(
-        "this Pod has data, so it only joins a cluster. If all other volumes are lost: kubectl exec -it {} -- "
-        "matriarch store recover",
+        "this Pod has data, so it only joins an existing cluster. If all other volumes are lost, run: kubectl exec -it "
+        "{} -- matriarch store recover",
         pod.name);
   for (int ordinal = pod.replicas(), most = pod.values().most_pods; ordinal < most; ++ordinal) {
     if (const std::string claim = "data-" + pod.name_of(ordinal); pod.api.exists("persistentvolumeclaims", claim))
       return fmt::format(
-          "the claim {} may have the cluster, so none is founded: raise replicas to {}, or delete that claim", claim,
-          ordinal + 1);
+          "not creating a cluster, because PersistentVolumeClaim {} may hold an existing one: raise replicas to {}, or "
+          "delete that claim",
+          claim, ordinal + 1);
   }
   if (pod.values().restore.repository.empty()) return objection_of_repository(pod);
   if (pending_restore(pod).empty())
-    return "a cluster has served with this restoreFrom, and it acts once. Change it, or to have it act again: " +
+    return "this restoreFrom has already been applied, and is applied only once. Change it, or to apply it again, "
+           "run: " +
            command_to_forget(pod, kRestored);
   if (pod.name != pod.name_of(0) || has_recovered(pod, settings)) return "";
-  return "the restore has failed, and is tried again when the values or their Secrets change, or this Pod is "
-         "deleted: " +
+  return "the restore failed, and will be retried when the values or their Secrets change or this Pod is deleted: " +
          model::text_at(model::read_json(read_own(kRestoredFile)), "failure");
 }
 

@@ -1,19 +1,21 @@
-// Whether a Pod that is no member may found the cluster, and with which data.
+// Decides whether a Pod that is not a member may found the cluster, and with which data.
 #pragma once
 
 #include "pod/pod.hpp"
 
 namespace matriarch::pod {
 
-// Empty: it may, together with all Pods that are wanted. It asks the repository, which may take minutes.
+// An empty result means that it may, together with all wanted Pods. Queries the repository, which can take minutes.
 std::string why_not_to_found(Pod& pod, const model::Settings& settings);
 
-// restoreFrom, as long as no cluster of this release has served with it in its values; else empty.
+// Returns restoreFrom until a cluster of this release has been in service with that value, and an empty string
+// afterwards.
 std::string pending_restore(Pod& pod);
-// On the primary: what Pods must know that have lost all volumes.
+// Runs on the primary, and records what the Pods need to know if all volumes are lost.
 void note_for_founding(Pod& pod, const model::Cluster& cluster);
 
-// Fits the node's file to a pending restore. The first Pod recovers the data, and no other may initialize the cluster.
+// Adapts the node's file to a pending restore. The first Pod recovers the data, and no other Pod may initialize the
+// cluster.
 void prepare_restore(Pod& pod, json::object& node, const model::Settings& settings);
 
 }  // namespace matriarch::pod

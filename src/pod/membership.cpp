@@ -9,7 +9,7 @@ namespace {
 
 using consensus::membership::Identity;
 
-// The first lasts as long as the container, so that each start begins with an objection.
+// The first file lasts only as long as the container, so every start begins with an objection to founding.
 constexpr const char *kMayFoundFile = "/run/matriarch/founding", *kRemovedFile = "removed", *kRecoveryFile = "recover";
 constexpr const char* kRetiredStore = "retired-store";
 constexpr const char* kRiskOption = "--risk-two-primaries";
@@ -24,14 +24,14 @@ Identity identity_of(const model::Settings& settings) {
                           : Identity();
 }
 
-// Kubernetes may see those that this Pod cannot reach.
+// Kubernetes may see Pods that this Pod cannot reach.
 void require_no_serving_sibling(Pod& pod) {
   if (const auto siblings = pod.ready_siblings(); !siblings.empty())
-    throw Failure(fmt::format("{} is ready. If its host is off, wait until Kubernetes knows",
+    throw Failure(fmt::format("Pod {} is still Ready. If its host is down, wait until Kubernetes has noticed",
                               model::text_by_path(siblings.front(), "metadata.name")));
 }
 
-// The others are told first: they must not come back as a second cluster.
+// The other Pods are told first, so that they do not come back as a second cluster.
 void recover_store(Pod& pod, const model::Settings& settings, const std::string& option) {
   Words words{"store", "recover", "--force"};
   if (!option.empty()) words.push_back(option);
@@ -53,7 +53,7 @@ bool has_data(const model::Settings& settings) {
 }
 
 std::string objection_to_founding() {
-  return system::read_file(kMayFoundFile, 1U << 16U).value_or("this Pod looks whether there is a cluster already");
+  return system::read_file(kMayFoundFile, 1U << 16U).value_or("this Pod is checking whether a cluster already exists");
 }
 
 void object_to_founding(const std::string& why) {
@@ -79,7 +79,7 @@ bool is_of_retired_store(Pod& pod, const model::Settings& settings) {
 
 bool settle_membership(Pod& pod, const model::Settings& settings) {
   if (fs::exists(own_file(kRemovedFile))) {
-    say("this Pod was taken out of the store, and joins it anew");
+    say("this Pod was removed from the store, and rejoins it as a new member");
     fs::remove(store_directory(settings) / "identity.json");
     must(system::remove_tree(store_directory(settings)));
     fs::remove(own_file(kRemovedFile));

@@ -1,4 +1,4 @@
-// This Pod's place in the embedded store, which lasts no longer than the Pod is wanted.
+// This Pod's membership in the embedded store, which ends when the StatefulSet no longer wants the Pod.
 #pragma once
 
 #include "pod/pod.hpp"
@@ -8,20 +8,22 @@ namespace matriarch::pod {
 bool is_member(const model::Settings& settings);
 bool has_data(const model::Settings& settings);
 
-// For the store's process: why it must found no cluster; empty: it may.
+// For the store's process: the reason why it must not found a cluster, or an empty string if it may.
 std::string objection_to_founding();
 void object_to_founding(const std::string& why);
 
-// This Pod has been taken out of the store. If it is started again, it is wanted again, and joins as a new member.
+// Records that this Pod was removed from the store. If the Pod starts again, it is wanted again, and joins as a new
+// member.
 void note_removal();
-// `store recover` needs the store stopped, so the next start does it.
+// `store recover` needs a stopped store, so the next start performs the recovery.
 void request_recovery(bool risks_two_primaries);
 bool is_recovery_requested();
 
 // Whether another Pod has recovered the store that this one is a member of.
 bool is_of_retired_store(Pod& pod, const model::Settings& settings);
 
-// Before the node starts: does what was noted and requested. Returns whether it is to form a store alone.
+// Runs before the node starts, and carries out a noted removal or a requested recovery. Returns whether the node must
+// form a store alone.
 bool settle_membership(Pod& pod, const model::Settings& settings);
 
 }  // namespace matriarch::pod

@@ -19,7 +19,7 @@ std::string address_of(const std::string& pod, const std::string& release, int p
   return fmt::format("{}.{}-nodes:{}", pod, release, port);
 }
 
-// All Pods that are wanted: any one of them may be the last that has the cluster.
+// Lists all wanted Pods, because any of them may be the last one that has the cluster.
 json::array peers_of(const Placement& place) {
   json::array peers;
   for (int ordinal = 0; ordinal < place.replicas; ++ordinal)
@@ -33,7 +33,7 @@ json::object safe_defaults(const Values& values, const Placement& place) {
   const json::object parameters{
       {"ssl", "on"}, {"ssl_cert_file", in_home(kServerPairFile)}, {"ssl_key_file", in_home(kServerPairFile)}};
   json::object defaults{
-      {"embedded", json::object{{"listen", "*:7400"}}},  // its own name is not known in time
+      {"embedded", json::object{{"listen", "*:7400"}}},  // the Pod's own name does not resolve early enough
       {"postgresql", json::object{{"parameters", parameters}}},
       {"bootstrap", json::object{{"dcs", json::object{{"postgresql", json::object{{"pg_hba", hba}}}}}}}};
   if (place.shares_certificate) defaults.erase("postgresql");

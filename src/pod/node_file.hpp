@@ -1,4 +1,4 @@
-// The configuration of a node in a Pod, and what the values want of the shared one. Pure.
+// Pure functions: the configuration of a node in a Pod, and the dynamic configuration that the values ask for.
 #pragma once
 
 #include "pod/values.hpp"
@@ -12,14 +12,14 @@ inline constexpr const char *kAuthorityFile = "tls/ca.crt", *kApiPairFile = "tls
 struct Placement {
   std::string release, pod;
   int replicas = 0;
-  bool shares_certificate = false;  // the shared configuration names one, which the node's file must not override
+  bool shares_certificate = false;  // the dynamic configuration names one, which the node's file must not override
 };
 
-// The image's file, then what the chart needs, then `node` of the values. Without passwords, and with bootstrap.dcs as
-// it is before `config`.
+// Merges the image's file, then what the chart needs, then `node` of the values. The result has no passwords, and
+// `config` is not yet applied to its bootstrap.dcs.
 boost::json::object node_file(boost::json::object of_image, const Values& values, const Placement& place);
 
-// `config`, with the lines that the members need at the head of its pg_hba. `node`: the node's file.
+// Returns `config` with the entries that the members need at the top of its pg_hba. `node` is the node's file.
 boost::json::object wanted_configuration(const Values& values, const boost::json::object& node);
 
 bool names_pg_hba(const Values& values);

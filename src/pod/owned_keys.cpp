@@ -48,7 +48,7 @@ std::map<Path, json::value> leaves_of(const json::object& tree) {
   return leaves;
 }
 
-// Makes the sections that are missing.
+// Creates missing sections.
 json::object& section_of(json::object& tree, const Path& path) {
   json::object* section = &tree;
   for (auto key = path.begin(); key + 1 != path.end(); ++key) {
@@ -58,7 +58,7 @@ json::object& section_of(json::object& tree, const Path& path) {
   return *section;
 }
 
-// With the sections that this leaves empty: one below `slots` would be a slot.
+// Also erases the sections that become empty, because an empty section below `slots` would define a slot.
 void erase_key(json::object& tree, Path path) {
   for (bool goes = true; goes && !path.empty(); path.pop_back()) {
     json::object& section = section_of(tree, path);

@@ -1,5 +1,5 @@
-// How all Pods get from the passwords that they have to those of the Secret, with no login refused on the way. Pure.
-// Each Pod goes one phase further once all that are ready have reached its own.
+// Pure functions that move all Pods from their current passwords to those in the Secret without any connection being
+// refused. A Pod advances by one phase once all ready Pods have reached its current phase.
 #pragma once
 
 #include <boost/describe.hpp>
@@ -17,9 +17,9 @@ inline constexpr const char *kApiUser = "PATRONI_RESTAPI_USERNAME", *kApiPasswor
 using Passwords = std::map<std::string, std::string>;
 
 struct PasswordChange {
-  static constexpr int kAccepts = 1;  // it proves itself with the former ones, and accepts both
-  static constexpr int kUses = 2;     // with the wanted ones, which the primary now stores
-  static constexpr int kDone = 3;     // it accepts no other
+  static constexpr int kAccepts = 1;  // uses the former passwords, and accepts both
+  static constexpr int kUses = 2;     // uses the wanted passwords, which the primary now stores
+  static constexpr int kDone = 3;     // accepts only the wanted passwords
 
   Passwords former, wanted;
   int phase = kDone;
@@ -27,11 +27,11 @@ struct PasswordChange {
 };
 BOOST_DESCRIBE_STRUCT(PasswordChange, (), (former, wanted, phase))
 
-// `others_reached`: the lowest phase of the other Pods for `wanted`, 0 if one has not heard of these. `is_stored`: this
-// Pod's server has the wanted passwords.
+// `others_reached` is the lowest phase of the other Pods for `wanted`, or 0 if one of them has not seen these
+// passwords. `is_stored` says that this Pod's server has the wanted passwords.
 PasswordChange next_phase(PasswordChange change, const Passwords& wanted, int others_reached, bool is_stored);
 
-// The part of a node's configuration with these passwords. The role for rewinds shares that of replication.
+// The part of a node's configuration that holds these passwords. The rewind role shares the replication password.
 boost::json::object sections_with(const PasswordChange& change, bool has_rewind_role);
 
 }  // namespace matriarch::pod

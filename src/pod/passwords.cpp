@@ -25,8 +25,8 @@ Secret passwords_of_user(Pod& pod) {
   return name.empty() ? Secret() : pod.api.secret(name);
 }
 
-// What is missing is taken from this Pod's volume, so that a Secret which was deleted changes nothing. A revoked
-// password counts as missing, so a new one is generated and rotated in.
+// A missing password is taken from this Pod's volume, so deleting the Secret changes nothing. A revoked password counts
+// as missing, so a new one is generated and rotated in.
 Secret wanted_passwords(Pod& pod, const Passwords& own) {
   const Secret given = passwords_of_user(pod);
   return pod.api.fill(pod.release + "-passwords", [&](const Secret& present) {
@@ -40,8 +40,10 @@ Secret wanted_passwords(Pod& pod, const Passwords& own) {
       if (value.empty()) value = key == kApiUser ? "operator" : must(node_files::make_password());
       if (own.contains(key) && own.at(key) != value &&
           (model::is_placeholder(value) || !node_files::is_fit_password(value)))
-        throw Failure(fmt::format(
-            "the new {} is not taken: a password is 1 to 99 printable ASCII characters, and no placeholder", key));
+        throw Failure(
+            fmt::format("the new {} was rejected: a password must have 1 to 99 printable ASCII characters, and must "
+                        "not be a placeholder",
+                        key));
     }
     return wanted;
   });
@@ -73,14 +75,15 @@ bool has_passwords(operations::Session& session, const model::PostgresSettings& 
          (!own.rewind || has_password(session, *own.rewind));
 }
 
-// A pg_hba of the values, or of a backup, may shut the superuser out. It may outlast both, so the role stays.
+// A pg_hba from the values or from a backup may lock the superuser out. That pg_hba may outlast its source, so the role
+// is kept.
 bool has_rewind_role(Pod& pod) {
   constexpr const char* kNote = "rewind-role";
   if (names_pg_hba(pod.values()) || !pod.values().restore.repository.empty()) pod.note(kNote, "yes");
   return !pod.noted(kNote).empty();
 }
 
-// A server that does not answer may lack them.
+// Returns false if the server does not respond, because it may lack the passwords.
 bool server_has_passwords() {
   bool has_them = false;
   failure_of([&] {
@@ -112,7 +115,7 @@ bool follow_passwords(Pod& pod, bool server_runs, const std::function<void()>& r
   write_own(kChangeFile, json::serialize(model::encode(change)));
   const bool is_new = write_own(kPasswordsFile, settings::to_yaml(sections_with(change, has_rewind_role(pod))));
   if (is_new) reload();
-  if (is_under_way && change.phase == PasswordChange::kDone) say("the passwords are those of the Secret now");
+  if (is_under_way && change.phase == PasswordChange::kDone) say("the passwords from the Secret are now in effect");
   pod.api.annotate(pod.name, kPhaseAnnotation, phase_text(secret, change.phase));
   return change != before;
 }
@@ -138,10 +141,10 @@ void store_passwords(Pod& pod) {
   const Secret given = passwords_of_user(pod);
   for (const char* key : {kSuperuserPassword, kReplicationPassword}) {
     if (!is_revoked(pod, key, without_line_end(given[key]))) continue;
-    throw Failure(fmt::format(
-        "{} of the Secret {} was revoked by ALTER ROLE. Until you change it there, the cluster uses a generated "
-        "password, which is in the Secret {}-passwords",
-        key, given.name, pod.release));
+    throw Failure(
+        fmt::format("{} in Secret {} was revoked by ALTER ROLE. Until you change it in that Secret, the cluster uses a "
+                    "generated password, which is in Secret {}-passwords",
+                    key, given.name, pod.release));
   }
 }
 

@@ -14,7 +14,8 @@ namespace {
 
 std::string required_variable(const settings::Environment& environment, const std::string& name) {
   std::string value = settings::variable(environment, name);
-  if (value.empty()) throw Failure(fmt::format("this is for the Pods of the Helm chart, which set {}", name));
+  if (value.empty())
+    throw Failure(fmt::format("this command runs only in a Pod of the Helm chart, which sets {}", name));
   return value;
 }
 
@@ -37,7 +38,7 @@ Pod::Pod()
 Values Pod::values() {
   const json::object map = api.get("configmaps", release + "-values");
   const auto document = model::read_json(model::text_at(model::object_at(map, "data"), "values.json"));
-  if (!document) throw Failure(fmt::format("values.json of the ConfigMap {}-values is no JSON", release));
+  if (!document) throw Failure(fmt::format("values.json in ConfigMap {}-values is not valid JSON", release));
   return model::decode<Values>(document);
 }
 
@@ -45,7 +46,7 @@ int Pod::replicas() {
   return model::field_at<int>(model::object_at(api.get("statefulsets", release), "spec"), "replicas");
 }
 
-// With no Pods at all the cluster only rests.
+// A cluster that is scaled to zero is only stopped, so none of its Pods is surplus.
 bool Pod::is_surplus(const std::string& member) {
   if (!member.starts_with(release + "-") || replicas() == 0) return false;
   return model::parse_integer(member.substr(release.size() + 1)).value_or(-1) >= replicas();
@@ -69,7 +70,7 @@ std::shared_ptr<const model::Cluster> Pod::cluster() {
   boost::asio::io_context io;
   const auto store = must(node::open_records(io.get_executor(), own_settings()));
   const auto view = net::result_of(io, store->read(std::chrono::seconds(5)));
-  if (!view) throw Failure("the store: " + view.error().what);
+  if (!view) throw Failure("could not read the store: " + view.error().what);
   return *view;
 }
 
@@ -80,7 +81,7 @@ void Pod::command(Words words, Words variables) {
       must(system::run({.argv = std::move(words), .environment = std::move(variables)}, operations::kLongestStep));
   fmt::print(stderr, "{}", ended.output);
   if (!ended.success())
-    throw Failure(fmt::format("`{}` has failed: {}", called, model::without_outer_blanks(ended.errors)));
+    throw Failure(fmt::format("`{}` failed: {}", called, model::without_outer_blanks(ended.errors)));
 }
 
 std::string read_own(const std::string& name) {

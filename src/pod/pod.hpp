@@ -32,20 +32,20 @@ class Pod {
 
   // A linearizable read.
   std::shared_ptr<const model::Cluster> cluster();
-  // Runs one of the operator's commands, with these changes to the environment.
+  // Runs a matriarch command with these changes to the environment.
   static void command(Words words, Words variables = {});
 };
 
 inline fs::path own_file(const std::string& name) {
   return fs::path(kHome) / name;
 }
-// Empty if there is none.
+// Empty if the file does not exist.
 std::string read_own(const std::string& name);
-// Returns whether it was different. One that is the same is not written, so that a full volume keeps no Pod from
+// Returns whether the content changed. An unchanged file is not written, so that a full volume does not keep a Pod from
 // starting.
 bool write_own(const std::string& name, const std::string& content);
 
-// As the node's files are now.
+// Reads the settings from the node's current files.
 model::Settings own_settings();
 operations::Login own_login(const model::Settings& settings);
 

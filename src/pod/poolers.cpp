@@ -10,7 +10,7 @@ namespace {
 
 constexpr const char *kPoolersFile = "node/3-poolers.yml", *kConsolePassword = "console-password";
 
-// Without the release, since it becomes part of a role's name.
+// The name omits the release, because it becomes part of a role's name.
 std::string pooler_name(int ordinal) {
   return fmt::format("pooler-{}", ordinal);
 }
@@ -19,7 +19,7 @@ std::string host_of_pooler(const Pod& pod, const std::string& name) {
   return fmt::format("{0}-{1}.{0}-poolers", pod.release, name);
 }
 
-// One that was deleted comes back from this Pod's volume: the poolers that run have it.
+// If the Secret was deleted, the password is restored from this Pod's volume, because the running poolers use it.
 std::string console_password(Pod& pod) {
   return pod.api.fill(pod.release + "-pooler", [](const Secret& present) {
     if (!present[kConsolePassword].empty()) return Texts();
@@ -49,7 +49,7 @@ void remove_surplus_poolers(Pod& pod, const model::Cluster& cluster) {
   for (const model::Router& router : listed) {
     const std::string host = router.host_name(), pool(to_text(router.pool));
     if (router.address.host != host_of_pooler(pod, host)) continue;
-    // A Pod with the former pool serves until the update reaches it.
+    // A Pod with the former pool mode keeps serving until the update reaches it.
     const bool is_replaced =
         pool != wanted.pool && std::ranges::count(listed, router.address, &model::Router::address) > 1;
     if (!operations::has(names, host) || is_replaced)

@@ -6,15 +6,15 @@
 namespace matriarch::pod {
 
 struct Start {
-  std::string configuration;  // its directory
+  std::string configuration;  // a directory of configuration files
   bool forms_alone = false;
 };
 // Waits until the node has its files.
 Start prepare_start();
 
-// Ends only when the node is to be started anew.
+// Returns only when the node must be restarted.
 void follow_values();
-// Why this Pod's follower could not make the cluster as the values say; empty: it could.
+// The reason why this Pod's reconciler could not apply the values, or an empty string if it could.
 std::string trouble_with_values();
 
 void depart();

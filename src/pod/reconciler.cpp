@@ -1,4 +1,4 @@
-// Compares what the values want with what is there: when a watched object changes, and now and then.
+// Compares the values with the actual state, periodically and whenever a watched object changes.
 #include <unistd.h>
 
 #include <csignal>
@@ -28,12 +28,12 @@ using Clock = std::chrono::steady_clock;
 
 constexpr const char* kTroubleFile = "/run/matriarch/values-trouble";
 constexpr auto kAtRest = 30s, kAfterNews = 2s;
-constexpr int kLooksAfterNews = 5;  // members tell of a pending restart a moment after the change
+constexpr int kLooksAfterNews = 5;  // members report a pending restart shortly after the change
 
-// A restart that fails must not be repeated at once: each takes a standby away for a moment.
+// A failed restart must not be retried at once, because each attempt takes a standby out of service for a moment.
 class Retries {
  public:
-  // Repeats the last failure while it rests. Other values end the rest.
+  // During the backoff, throws the last failure again. A change of the values ends the backoff.
   void run(const std::string& values, const std::function<void()>& work) {
     if (std::exchange(values_, values) != values) until_ = Clock::now() + backoff_.after(true);
     if (Clock::now() >= until_) {
@@ -61,7 +61,7 @@ class Reconciler {
       const bool is_busy = looks > 0 || own_passwords().phase != PasswordChange::kDone;
       looks = await_news(is_busy ? kAfterNews : kAtRest) ? kLooksAfterNews : std::max(looks - 1, 0);
     }
-    say("this node starts anew");
+    say("restarting this node");
     ::kill(agent_, SIGTERM);
   }
 
@@ -74,13 +74,13 @@ class Reconciler {
     return false;
   }
 
-  // What fails keeps nothing else from being done.
+  // Records a failure and continues, so that one failure does not block the other work.
   void attempt(const std::function<void()>& work) {
     std::string failure = failure_of(work);
     if (!failure.empty() && !operations::has(troubles_, failure)) troubles_.push_back(std::move(failure));
   }
 
-  // Nothing tells when the agent and its store have read the files.
+  // Sleeps, because the agent and its store do not report when they have read the files.
   void reload() const {
     ::kill(agent_, SIGHUP);
     std::this_thread::sleep_for(2s);
@@ -101,7 +101,7 @@ class Reconciler {
     if (label_of(pod_.api.get("pods", pod_.name), "role") == "primary") look_as_primary(settings);
   }
 
-  // A store that was founded, and has no database yet, waits for a restore that the values may have given up.
+  // True if a newly founded store has no database yet and waits for a restore that the values no longer ask for.
   bool lacks_founding_conditions(const model::Settings& settings) {
     return !has_data(settings) && !written_node_file().contains("bootstrap") && pending_restore(pod_).empty() &&
            !pod_.cluster()->initialize;
@@ -110,7 +110,7 @@ class Reconciler {
   void look_as_stranger(const model::Settings& settings) {
     const std::string conditions = conditions_of_founding(pod_);
     must_start_anew_ = conditions != read_own(kConditionsFile);
-    if (must_start_anew_) return object_to_founding("the values have changed, and this Pod starts anew");
+    if (must_start_anew_) return object_to_founding("the values have changed, so this Pod is restarting");
     if (!objection_to_founding().empty()) object_to_founding(why_not_to_found(pod_, settings));
   }
 
@@ -140,7 +140,7 @@ class Reconciler {
     });
     attempt([&] {
       if (!needs_backup_setup(pod_, *cluster)) return;
-      if (!has_backups(*cluster)) require_quiet(*cluster, "the setup of backups");  // it may restart the members
+      if (!has_backups(*cluster)) require_quiet(*cluster, "the backup setup");  // it may restart the members
       const std::string keys = values.backup.secret.empty() ? "" : pod_.api.secret(values.backup.secret).version;
       backups_.run(wanted + keys, [&] { set_up_backups(pod_); });
     });
@@ -149,13 +149,13 @@ class Reconciler {
   void require_quiet(const model::Cluster& cluster, std::string_view what) {
     const json::object set = pod_.api.get("statefulsets", pod_.release);
     if (model::flag_at(cluster.configuration(), "pause"))
-      throw Failure(fmt::format("{} waits for the end of the pause", what));
+      throw Failure(fmt::format("{} is waiting for the cluster's pause to end", what));
     if (!all_serve(pod_, cluster) ||
         model::text_by_path(set, "status.currentRevision") != model::text_by_path(set, "status.updateRevision"))
-      throw Failure(fmt::format("{} waits until all Pods are updated and stream", what));
+      throw Failure(fmt::format("{} is waiting until all Pods are updated and streaming", what));
   }
 
-  // Those that ended before they could leave.
+  // Removes the members whose Pods terminated before they could leave.
   void remove_departed(const model::Cluster& cluster) {
     for (const auto& [name, entry] : cluster.roster.entries) {
       if (!entry.is_removed() && !cluster.members.contains(name) && pod_.is_surplus(name.text) &&

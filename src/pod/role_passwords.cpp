@@ -47,13 +47,14 @@ bool apply_password(Pod& pod, operations::Session& session, const RolePassword& 
   const bool has_had_it = !found.empty() && found[0][1] == comment;
 
   if (is_revoked(pod, key, role.password)) {
-    if (has_it) session.ask(fmt::format("ALTER ROLE {} PASSWORD NULL", name));  // a restore has brought it back
+    // a restore has brought the revoked password back
+    if (has_it) session.ask(fmt::format("ALTER ROLE {} PASSWORD NULL", name));
     return false;
   }
   if (has_had_it && !has_it) {
     write_own(kRevokedNote, revoked_fingerprints(pod) + fingerprint + "\n");
     revoked_fingerprints(pod);
-    say(fmt::format("the password of the role {} was changed by ALTER ROLE, so its former one is revoked",
+    say(fmt::format("the password of role {} was changed by ALTER ROLE, so its previous password is now revoked",
                     role.username));
     return false;
   }
@@ -63,7 +64,7 @@ bool apply_password(Pod& pod, operations::Session& session, const RolePassword& 
   if (found.empty()) session.await(postgres::make_role(session.connection(), role, options, deadline));
   if (!found.empty() && !has_it) session.await(postgres::set_password(session.connection(), role, deadline));
   session.ask(fmt::format("COMMENT ON ROLE {} IS {}; COMMIT", name, operations::sql_literal(comment)));
-  if (!has_it) say(fmt::format("the role {} has got the password of its Secret", role.username));
+  if (!has_it) say(fmt::format("set the password of role {} from its Secret", role.username));
   return true;
 }
 

@@ -1,8 +1,9 @@
-// Gives a role the password of its Secret once, and never again: whoever changes it by ALTER ROLE has revoked it.
+// Gives a role the password from its Secret exactly once. Changing the password with ALTER ROLE revokes the one in the
+// Secret.
 //
-// The role's comment has a fingerprint of the password that was set last. It is committed with the password, so it is
-// also right after a failover and after a restore. Revoked passwords are noted in a Secret, which a restore leaves
-// alone.
+// The role's comment holds a fingerprint of the password that was set last. It is committed with the password, so it
+// stays correct after a failover or a restore. Revoked passwords are recorded in a Secret, which a restore does not
+// change.
 #pragma once
 
 #include "operations/steps/session.hpp"
@@ -18,8 +19,8 @@ struct RolePassword {
 
 bool is_revoked(Pod& pod, const std::string& key, const std::string& password);
 
-// On the primary. Creates a role that is missing, with these options. Of one that exists only the password changes, so
-// NOLOGIN stays. Returns false if the password is revoked: the role does not have it then.
+// Runs on the primary. Creates a missing role with these options. Of an existing role only the password changes, so
+// NOLOGIN is kept. Returns false if the password is revoked, in which case the role does not have it.
 bool apply_password(Pod& pod, operations::Session& session, const RolePassword& wanted, const std::string& options);
 
 }  // namespace matriarch::pod

@@ -39,12 +39,13 @@ bool has_stopped_restart(Pod& pod, const model::Cluster& cluster) {
   return operation.is_under_way() && operation.kind == "rolling-restart" && !pod.noted(kRestartedFor).empty();
 }
 
-// Once for each set of parameters, whoever is the primary: a setting that stays pending must not move the lead for
-// ever.
+// Runs once for each set of parameters, whichever member is the primary, so that a setting that stays pending does not
+// cause endless switchovers.
 void restart_in_turn(Pod& pod, const model::Cluster& cluster) {
   const std::string version =
       fmt::format("{} {}", cluster.initialize.value_or(""), cluster.config.value().revision.value);
-  if (pod.noted(kRestartedFor) == version) throw Failure("a restart is still pending after one of all members");
+  if (pod.noted(kRestartedFor) == version)
+    throw Failure("a restart is still pending after a rolling restart of all members");
   Pod::command({"rolling-restart", "--dry-run"});
   pod.note(kRestartedFor, version);
   Pod::command({"rolling-restart", "--force"});
@@ -56,10 +57,11 @@ void restart_in_place(Pod& pod, const std::string& name) {
     const auto cluster = pod.cluster();
     if (all_serve(pod, *cluster) && !operations::has(members_with(Pending::kLoweredLimit, *cluster), name)) return;
   }
-  throw Failure(fmt::format("{} does not serve with the lower limit after its restart", name));
+  throw Failure(fmt::format("{} is not back in service with the lower limit after its restart", name));
 }
 
-// No member would start again with it. An update of the image may bring it, and the next primary looks again.
+// No member could restart with a missing library. An image update may add the library, and the next primary checks
+// again.
 void require_libraries(const json::object& patch) {
   Texts parameters;
   for (const auto& [name, value] : model::object_at(model::object_at(patch, "postgresql"), "parameters")) {
@@ -69,8 +71,8 @@ void require_libraries(const json::object& patch) {
   operations::Session session(own_login(own_settings()));
   for (const Words& row : session.ask(postgres::query_for_libraries(session.connection(), parameters))) {
     if (row[0] == "library" && row[2].empty() && parameters.contains(row[3]))
-      throw Failure(
-          fmt::format("`config` is not applied: the image lacks the library {}, which {} names", row[1], row[3]));
+      throw Failure(fmt::format("`config` was not applied: the image lacks the library {}, which is listed in {}",
+                                row[1], row[3]));
   }
 }
 

@@ -32,7 +32,8 @@ std::string version_of_data(const std::string& data) {
   return std::string(model::without_outer_blanks(system::read_file(data + "/PG_VERSION", 64).value_or("")));
 }
 
-// An image may have several versions, and the next may have another. The data decides, or else the living cluster.
+// An image may hold several PostgreSQL versions, and the next image may hold others. The data's version decides, or
+// else that of the running cluster.
 void choose_programs(Pod& pod, json::object& node) {
   std::string version = version_of_data(model::text_by_path(node, "postgresql.data_dir"));
   const bool must_have_it = !version.empty() || !pod.ready_siblings().empty();
@@ -41,15 +42,15 @@ void choose_programs(Pod& pod, json::object& node) {
   const auto programs = host::programs_of(static_cast<int>(model::parse_integer(version).value_or(0)));
   if (programs) node.at("postgresql").as_object()["bin_dir"] = *programs;
   if (!programs && must_have_it)
-    throw Failure(fmt::format("the cluster runs PostgreSQL {}, which this image lacks: go back to an image that has it",
-                              version));
+    throw Failure(fmt::format(
+        "the cluster runs PostgreSQL {}, which this image does not contain: go back to an image that does", version));
 }
 
 bool names_certificate(const json::object& dynamic) {
   return model::find_by_path(dynamic, "postgresql.parameters.ssl_cert_file") != nullptr;
 }
 
-// Before the first primary of this chart, only the agent's copy in the data directory tells.
+// Until a primary of this chart has noted it, only the agent's cached configuration in the data directory can tell.
 bool shares_certificate(Pod& pod, const json::object& of_image) {
   if (!pod.values().certificate_secret.empty()) return false;
   const auto cached =
@@ -58,7 +59,7 @@ bool shares_certificate(Pod& pod, const json::object& of_image) {
                 : !pod.noted(kSharedCertificate).empty() && !pod.ready_siblings().empty();
 }
 
-// The first start has all that the values say, and needs no restart.
+// Applies the values before the first start, so that no restart is needed afterwards.
 void plan_first_configuration(const Values& values, json::object& node) {
   json::object& dynamic = node.at("bootstrap").at("dcs").as_object();
   const bool is_clone = model::find_by_path(dynamic, "matriarch.backup.drill_of") != nullptr;
@@ -91,7 +92,7 @@ void write_files(Pod& pod) {
   write_own(kConditionsFile, conditions);
 }
 
-// A kubelet that applies fsGroup opens all files to the group.
+// A kubelet that applies fsGroup gives the group access to all files.
 void close_own_files() {
   if (!fs::exists(kHome)) return;
   for (const auto& entry : fs::recursive_directory_iterator(kHome))
@@ -132,7 +133,7 @@ Start prepare_start() {
     const std::string failure = failure_of([&] { write_files(pod); });
     if (failure.empty()) break;
     if (has_been_member()) {
-      say("this node starts with the files of its last start: " + failure);
+      say("starting with the files from this node's previous start: " + failure);
       break;
     }
     wait.tell("this node cannot start yet: " + failure);

@@ -6,13 +6,13 @@
 namespace matriarch::pod {
 
 json::object written_node_file();
-// What a Pod that is no member was started with. It must start anew when this changes.
+// The conditions with which a Pod that is not a member was started. The Pod must restart when they change.
 std::string conditions_of_founding(Pod& pod);
 inline constexpr const char* kConditionsFile = "founding-conditions";
 
-// On the primary: new volumes get a copy of this version.
+// Runs on the primary, and records the major version that new volumes need for their base backup.
 void note_major_version(Pod& pod, const model::Settings& settings);
-// On the primary: whether the shared configuration has a certificate of its own.
+// Runs on the primary, and records whether the dynamic configuration names its own certificate.
 void note_certificate(Pod& pod, const model::Cluster& cluster);
 
 }  // namespace matriarch::pod

@@ -9,7 +9,7 @@
 namespace matriarch::pod {
 
 struct Repository {
-  std::string repository, stanza;  // no repository: there is none
+  std::string repository, stanza;  // an empty repository means none
   std::string secret;              // with the variables that `backup setup` reads
   std::vector<std::string> options;
 };
@@ -22,7 +22,7 @@ struct RestoreSource : Repository {
 BOOST_DESCRIBE_STRUCT(RestoreSource, (Repository), (time, takes_over))
 
 struct Application {
-  std::string database, owner;  // no database: there is none
+  std::string database, owner;  // an empty database means none
   std::string secret;           // the user's, with the password
 };
 BOOST_DESCRIBE_STRUCT(Application, (), (database, owner, secret))
@@ -43,7 +43,7 @@ struct Values {
   std::vector<std::string> extra_names;              // for the certificate
   std::string cluster_domain;
   bool api_has_tls = true;
-  int most_pods = 0;  // that the Role names
+  int most_pods = 0;  // the number of Pods that the Role names
 };
 BOOST_DESCRIBE_STRUCT(Values, (),
                       (node, config, app, pooler, backup, restore, passwords_secret, certificate_secret, extra_names,

@@ -20,36 +20,41 @@
 namespace matriarch::setup {
 namespace {
 
-// Whoever reads a file follows it: the API and the store by themselves, PostgreSQL when it is told. By a signal, since
-// no login may work with a certificate that has ended.
+// The API and the store notice changed files automatically, but PostgreSQL must be told. A signal is used because an
+// expired certificate may prevent every connection.
 void tell_postgresql(const std::string& data_dir) {
   pid_t pid = 0;
   const auto file = system::read_file(data_dir + "/postmaster.pid", 8 << 10);
   if (!file && file.error().code != ENOENT)
     throw Failure{
-        fmt::format("the certificates are renewed, but PostgreSQL was not told: {}. Run there: SELECT pg_reload_conf()",
+        fmt::format("the certificates were renewed, but PostgreSQL could not be told to reload them: {}. On that "
+                    "server, run: SELECT pg_reload_conf()",
                     file.error().message())};
   std::istringstream(file.value_or("")) >> pid;
   const auto postmaster = system::open_pidfd(pid);
-  if (!postmaster) return;  // it reads the files at its start
+  if (!postmaster) return;  // PostgreSQL reads the files when it starts
   std::error_code hidden;
   if (!std::filesystem::equivalent(fmt::format("/proc/{}/cwd", pid), data_dir, hidden) && !hidden)
-    return;  // another process has its number
+    return;  // the PID now belongs to another process
   if (hidden || !system::send_signal(*postmaster, SIGHUP))
     throw Failure{
-        "the certificates are renewed, but this user may not signal PostgreSQL. Run there: SELECT pg_reload_conf()"};
+        "the certificates were renewed, but this user has no permission to signal PostgreSQL. On that server, run: "
+        "SELECT pg_reload_conf()"};
 }
 
-// A server whose certificate does not belong to its key does not start.
+// A server does not start if its certificate does not match its key.
 void require_that_nothing_else_needs(const std::string& keyfile, const model::Settings& settings,
                                      const node_files::Authority& authority) {
   if (const std::string name = node_files::altered_by_hand(settings); !name.empty())
-    throw Failure{fmt::format(
-        "ALTER SYSTEM has set {0}, so PostgreSQL may need the old key. First run there: ALTER SYSTEM RESET {0}", name)};
+    throw Failure{
+        fmt::format("{0} was set with ALTER SYSTEM, so PostgreSQL may still need the old key. On that server, first "
+                    "run: ALTER SYSTEM RESET {0}",
+                    name)};
   for (const auto& one : node_files::certificates_in(settings)) {
     if (one.keyfile == keyfile && !must(node_files::is_ours(one, settings, authority)))
-      throw Failure{fmt::format("your own certificate {} needs the key in {}: give it a copy of that file first",
-                                one.certfile, keyfile)};
+      throw Failure{
+          fmt::format("your own certificate {} uses the key in {}: configure it with a copy of that key file first",
+                      one.certfile, keyfile)};
   }
 }
 
@@ -59,8 +64,9 @@ void name_dropped_hosts(Client& client, const std::string& file, const std::stri
   const auto kept = node_files::hosts_in(renewed);
   std::erase_if(dropped, [&](const std::string& host) { return std::ranges::contains(kept, host); });
   if (dropped.empty()) return;
-  client.inform("Warning: the new {0} is not for {1}. If clients connect by that: tls renew --tls-name {1}", file,
-                fmt::join(dropped, ","));
+  client.inform(
+      "Warning: the new {0} is not valid for {1}. If clients connect by such a name, run: tls renew --tls-name {1}",
+      file, fmt::join(dropped, ","));
 }
 
 }  // namespace
@@ -69,13 +75,12 @@ void renew_certificates(Client& client, const Words& added, bool makes_new_key) 
   const auto& settings = client.settings();
   if (settings.postgresql.data_dir.empty())
     throw Failure{
-        "a witness signs nothing: have `matriarch invite` on another node print a line, then here `matriarch leave`, "
-        "and "
-        "that line with --witness"};
+        "a witness cannot sign certificates. To get a new one, run `matriarch invite` on another node; then run "
+        "`matriarch leave` here, followed by the printed command with --witness"};
   if (settings.authority_keyfile.empty())
     throw Failure{
-        "this node has no authority of its own (matriarch.authority_keyfile): replace the files that `matriarch tls "
-        "status` names. They are read by themselves"};
+        "this node does not have the CA's key (matriarch.authority_keyfile): replace the files that `matriarch tls "
+        "status` lists. They are reloaded automatically"};
   const node_files::Authority authority = must(node_files::read_authority(settings));
   auto shared = must(node_files::read_tls_names(settings.authority_keyfile));
   shared.insert(shared.end(), added.begin(), added.end());
@@ -90,7 +95,7 @@ void renew_certificates(Client& client, const Words& added, bool makes_new_key) 
   std::set<std::string> replaced_keys;
   for (const auto& one : node_files::certificates_in(settings)) {
     if (!must(node_files::is_ours(one, settings, authority))) {
-      client.inform("{} keeps {}, which is a file of your own", one.what, one.certfile);
+      client.inform("{} keeps using {}, which is your own certificate", one.what, one.certfile);
       continue;
     }
     if (makes_new_key) {
@@ -98,19 +103,20 @@ void renew_certificates(Client& client, const Words& added, bool makes_new_key) 
       replaced_keys.insert(one.keyfile);
     }
     const auto request = node_files::make_request(makes_new_key ? new_key : must(node_files::read_pem(one.keyfile)));
-    if (!request) throw Failure{fmt::format("{}: {}. `tls renew --new-key` replaces it", one.keyfile, request.error())};
+    if (!request)
+      throw Failure{fmt::format("{}: {}. Use `tls renew --new-key` to replace the key", one.keyfile, request.error())};
     renewed[one.certfile] = must(node_files::sign(*request, subject, authority));
   }
   for (const auto& [file, certificate] : renewed) name_dropped_hosts(client, file, certificate);
   if (client.is_dry_run()) {
-    for (const auto& file : replaced_keys) client.inform("Would replace {} by a new key", file);
+    for (const auto& file : replaced_keys) client.inform("Would replace {} with a new key", file);
     for (const auto& [file, certificate] : renewed)
-      client.inform("Would replace {} by a certificate for {}", file,
+      client.inform("Would replace {} with a certificate for {}", file,
                     fmt::join(node_files::hosts_in(certificate), ", "));
     return;
   }
   must(node_files::write_tls_names(settings.authority_keyfile, shared));
-  // The keys first: if this is interrupted, another renewal signs them.
+  // Write the keys first: after an interruption, another renewal signs them.
   for (const auto& file : replaced_keys) must(host::write_for_service(file, new_key));
   for (const auto& [file, certificate] : renewed)
     must(host::write_for_service(file, certificate + authority.certificate));

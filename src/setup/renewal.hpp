@@ -5,7 +5,8 @@
 
 namespace matriarch::setup {
 
-// With these names too. By default its key stays, for other programs may have a copy of either file. Throws Failure.
+// The new certificates also have the `added` names. By default the key is kept, because other programs may have a copy
+// of either file. Throws Failure.
 void renew_certificates(Client& client, const Words& added, bool makes_new_key = false);
 
 }  // namespace matriarch::setup

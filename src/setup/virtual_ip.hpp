@@ -1,4 +1,4 @@
-// Gives this host's node a virtual IP, or takes it away.
+// Adds a virtual IP to this host's node, or removes it.
 #pragma once
 
 #include "client/changes.hpp"
@@ -7,7 +7,8 @@
 
 namespace matriarch::setup {
 
-// Returns the address once every member that may lead has it, and else nothing. Throws Failure.
+// Returns the address once every member that can become the primary has it, and otherwise an empty string. Throws
+// Failure.
 std::string route_by_virtual_ip(Client& client, const routers::RouteOptions& options, client::Changes& changes);
 
 }  // namespace matriarch::setup

@@ -36,7 +36,7 @@ bool FirstLogin::is_due() {
   bool is_needed = false;
   std::vector<std::string> obstacles;
   obstacles.reserve(facts.lost.size());
-  for (const auto& lost : facts.lost) obstacles.push_back(lost.name + " is away");
+  for (const auto& lost : facts.lost) obstacles.push_back(lost.name + " is down");
   for (const MemberFacts& member : facts.members) {
     const CallResult answer = ask(member, true);
     const auto told = object_if_ok(answer);
@@ -51,23 +51,23 @@ bool FirstLogin::is_due() {
   if (obstacles.empty()) return true;
   requests_.details["no_api_login"] = boost::json::array(obstacles.begin(), obstacles.end());
   client_.warn(
-      "the API has got no login, so every user of a member's host may change the cluster.\n  {}\n"
-      "Mend that and repeat this command, or see /usr/share/doc/matriarch/reference/access.md",
+      "authentication was not enabled for the REST API, so any user on a member's host can change the cluster.\n  "
+      "{}\nFix this and repeat the command, or see /usr/share/doc/matriarch/reference/access.md",
       fmt::join(obstacles, "\n  "));
   return false;
 }
 
 std::string FirstLogin::why_not_everywhere(const Facts& facts, bool only_looks, const char* wanted) {
   if (!facts.store_answered()) return "the store cannot be read: " + facts.store_error;
-  if (!facts.lost.empty()) return facts.lost.front().name + " is away";
+  if (!facts.lost.empty()) return facts.lost.front().name + " is down";
   std::vector<MemberFacts> members = facts.members;
   std::ranges::stable_partition(members, [&](const MemberFacts& member) { return member.name == name_; });
-  if (members.empty() || members.front().name != name_) return name_ + " is away";
+  if (members.empty() || members.front().name != name_) return name_ + " is down";
   for (const MemberFacts& member : members) {
     const CallResult answer = ask(member, only_looks);
     const auto told = object_if_ok(answer);
     if (!told) return fmt::format("{}: {}", member.name, describe(answer));
-    if (!model::flag_at(*told, wanted)) return member.name + " has not followed yet";
+    if (!model::flag_at(*told, wanted)) return member.name + " has not applied the change yet";
   }
   return {};
 }
@@ -86,10 +86,13 @@ std::string FirstLogin::make_optional(const Facts& facts, bool is_optional) {
 void FirstLogin::give() {
   const auto until = [this](const Step& step) {
     if (const std::string why = await(client_.waiting(patience_, std::chrono::milliseconds(300)), step); !why.empty())
-      throw Failure{fmt::format("the API does not demand its new login yet ({}): repeat this command here", why), 4};
+      throw Failure{
+          fmt::format("the REST API does not require its new credentials yet ({}): repeat this command on this host",
+                      why),
+          4};
   };
   const std::string file = host::Files(cluster_).configuration;
-  say("giving the API a login");
+  say("enabling authentication for the REST API");
   until([this](const Facts& facts) { return make_optional(facts, true); });
   until([this](const Facts& facts) { return why_not_everywhere(facts, false, "has_it"); });
   client_.load(settings::LocalSource{file, client_.environment()});
@@ -97,8 +100,8 @@ void FirstLogin::give() {
   until([this](const Facts& facts) { return why_not_everywhere(facts, true, "demands_it"); });
   requests_.details["changed"] = true;
   client_.tell(
-      "Changes through the API need a login now: restapi.authentication in {}. Give it to your programs that "
-      "make such changes.",
+      "Changes through the REST API now require the credentials in restapi.authentication of {}. Give them to any of "
+      "your programs that make such changes.",
       file);
 }
 

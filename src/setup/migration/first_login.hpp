@@ -1,8 +1,8 @@
-// The end of `migrate finish`: a cluster whose API nothing guards gets a login.
+// The last step of `migrate finish`: enables authentication in a cluster whose API is unprotected.
 //
-// A member that demanded it early would refuse the failsafe rounds of a primary that lacks it. So the dynamic
-// configuration makes it optional first, then every agent writes it into its file, and only then is it demanded. This
-// host's file is the first, so a command that is repeated here goes on with the same password.
+// A member that required the credentials too early would refuse the failsafe requests of a primary that lacks them. So
+// the dynamic configuration first makes them optional, then every agent writes them to its file, and only then are they
+// required. This host's file is written first, so repeating the command here continues with the same password.
 #pragma once
 
 #include <string>
@@ -17,7 +17,7 @@ class FirstLogin : client::HostTurn {
   // REQUIRES: the client has the settings of this host's node.
   FirstLogin(Client& client, client::Requests& requests, std::string cluster, model::Milliseconds patience);
 
-  // Whether the cluster needs a login, and every member can take it now. Says why one cannot.
+  // Whether the cluster needs credentials and every member can accept them now. Warns about members that cannot.
   bool is_due();
   // Throws Failure. REQUIRES: is_due(), and it is this host's turn.
   void give();

@@ -26,7 +26,7 @@ Remarks review_for_patroni(Client& client, const PatroniUnit& unit) {
   return remarks;
 }
 
-// Patroni's unit, if it still has a part in this host's node. Loads the node's configuration.
+// Returns Patroni's unit if it is still involved in this host's node. Loads the node's configuration.
 std::pair<PatroniUnit, Remarks> review_for_own_unit(Client& client, const std::optional<std::string>& wanted) {
   const auto file = host::existing_node();
   const bool is_retired = file && host::migrated_units().empty();
@@ -34,7 +34,7 @@ std::pair<PatroniUnit, Remarks> review_for_own_unit(Client& client, const std::o
   if (file && unit.runs == PatroniUnit::Runs::kNothing) {
     client.load(*file);
     if (host::is_active(host::service_of(client.settings().scope))) return {unit, {}};
-    throw Failure{fmt::format("this host has {}, and its node does not run: systemctl start {}", *file,
+    throw Failure{fmt::format("this host has {}, but its node is not running. Run: systemctl start {}", *file,
                               host::service_of(client.settings().scope))};
   }
   client.load(unit.source);
@@ -51,18 +51,19 @@ PatroniUnit enter_unit(const std::optional<std::string>& wanted) {
     std::erase_if(units, [&](const auto& unit) { return unit.name != *wanted && unit.name != *wanted + ".service"; });
   if (const auto file = names.empty() ? host::existing_node() : std::nullopt)
     throw Failure{
-        fmt::format("this host's node runs in Matriarch's own unit, with {}. The way back to Patroni is in "
+        fmt::format("this host's node runs in Matriarch's own unit, with {}. To roll back to Patroni, see "
                     "/usr/share/doc/matriarch/migrating-from-patroni.md",
                     *file)};
   if (names.empty())
     throw Failure{
-        "no unit of systemd runs Patroni on this host. Start it, or see "
+        "no systemd unit is running Patroni on this host. Start Patroni, or see "
         "/usr/share/doc/matriarch/reference/manual-migration.md"};
-  if (units.size() != 1) throw Failure{fmt::format("say with --unit which one is meant: {}", fmt::join(names, ", "))};
+  if (units.size() != 1)
+    throw Failure{fmt::format("specify one of these units with --unit: {}", fmt::join(names, ", "))};
   const PatroniUnit& unit = units.front();
   if (unit.runs == PatroniUnit::Runs::kMatriarch && !unit.has_drop_in)
     throw Failure{unit.name +
-                  " runs Matriarch, but `migrate move` has not set that up: see "
+                  " runs Matriarch, but was not set up by `migrate move`: see "
                   "/usr/share/doc/matriarch/reference/manual-migration.md"};
   if (!unit.directory.empty()) std::filesystem::current_path(unit.directory);
   return unit;

@@ -1,4 +1,4 @@
-// Which unit is to change its program, and what speaks against it. Nothing is changed. Everything throws Failure.
+// Finds the unit that is to switch programs, and the obstacles to that. Changes nothing. Every function throws Failure.
 #pragma once
 
 #include <optional>
@@ -9,12 +9,12 @@
 
 namespace matriarch::setup {
 
-// Finds Patroni's unit and enters its working directory, so that relative paths mean what they mean to the service.
+// Finds Patroni's unit and enters its working directory, so that relative paths resolve as they do for the service.
 host::PatroniUnit enter_unit(const std::optional<std::string>& wanted);
 
 bool has_obstacle(const Remarks& remarks);
 
-// The facts are there unless the unit's own obstacles hide the cluster.
+// The facts are missing only if the unit's own obstacles prevent reading the cluster.
 std::pair<Remarks, std::optional<Facts>> review_for_matriarch(Client& client, const LocalServers& servers,
                                                               const host::PatroniUnit& unit);
 

@@ -7,7 +7,7 @@
 namespace matriarch::setup {
 
 struct Remark {
-  // A note is for the operator to read. An obstacle stops the move.
+  // A note only informs the user. An obstacle stops the migration.
   enum class Weight { kFact, kNote, kObstacle };
 
   std::string topic;  // "unit", "logins"

@@ -1,4 +1,4 @@
-// What stands in the way of running this host with the other program, and what would be different then.
+// Finds what prevents this host from running the other program, and what would be different afterwards.
 #pragma once
 
 #include "checks/facts.hpp"
@@ -11,7 +11,7 @@ namespace matriarch::setup {
 
 bool is_before_patroni_4(const checks::MemberFacts& member);
 
-// Without the cluster. After an obstacle here, its store may not be readable.
+// Examines the unit without contacting the cluster. After an obstacle here, the store may not be readable.
 Remarks review_unit(const host::PatroniUnit& unit);
 
 // For the move to Matriarch. REQUIRES: the client has the unit's configuration.
@@ -20,11 +20,11 @@ Remarks review_move(Client& client, const LocalServers& servers, const host::Pat
 
 // For `migrate finish`. REQUIRES: the client has the unit's configuration.
 Remarks review_finish(Client& client, const host::PatroniUnit& unit, const checks::Facts& facts);
-// The node's file in its own unit: what the unit's file and variables say, without the methods that Debian's package of
-// Patroni brings.
+// The node's configuration file for its own unit: the former unit's file and variables, without the methods that
+// Debian's Patroni package supplies.
 std::string file_without_patroni(const host::PatroniUnit& unit);
 
-// For the way back. The store need not have answered.
+// For the rollback to Patroni. Works even if the store did not respond.
 Remarks review_way_back(const host::PatroniUnit& unit, const checks::Facts& facts);
 
 }  // namespace matriarch::setup

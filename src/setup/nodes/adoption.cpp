@@ -22,27 +22,28 @@ Adoption::Owner owner_of_server(const std::string& data_dir) {
   for (auto& unit : must(host::server_units())) {
     if (std::filesystem::equivalent(unit.data_dir, data_dir, error)) return std::move(unit);
   }
-  const std::string what = std::filesystem::exists(data_dir, error)
-                               ? "belongs to no cluster of Debian's scripts (see: pg_lsclusters), and is PGDATA of no "
-                                 "running postgresql*.service"
-                               : "does not exist";
-  throw Failure{fmt::format("{} {}. For any other server `matriarch --generate-config` writes a file to begin with",
-                            data_dir, what)};
+  const std::string what =
+      std::filesystem::exists(data_dir, error)
+          ? "is not the data directory of a Debian cluster (see pg_lsclusters) or of a running postgresql*.service"
+          : "does not exist";
+  throw Failure{fmt::format(
+      "{} {}. For any other server, `matriarch --generate-config` writes a configuration file to start from", data_dir,
+      what)};
 }
 
 void refuse_variables(const host::DebianCluster& cluster) {
   if (const auto variables = host::variables_of(cluster); !variables.empty())
-    throw Failure{
-        fmt::format("{}/environment gives the server {}, which the new service would not: move that out of this file, "
-                    "and on each host into `systemctl edit matriarch@CLUSTER`, as Environment= below [Service]",
-                    cluster.directory, fmt::join(variables, ", "))};
+    throw Failure{fmt::format(
+        "{}/environment sets {} for the server, which the new service would not do: remove those variables from that "
+        "file, and add them on each host with `systemctl edit matriarch@CLUSTER`, as Environment= under [Service]",
+        cluster.directory, fmt::join(variables, ", "))};
 }
 
 void refuse_variables(const host::ServerUnit& unit) {
   if (!unit.variables.empty())
     throw Failure{
-        fmt::format("{} gives the server {}, which the new service would not: move that out of this unit, and on each "
-                    "host into `systemctl edit matriarch@CLUSTER`",
+        fmt::format("{} sets {} for the server, which the new service would not do: remove those variables from that "
+                    "unit, and add them on each host with `systemctl edit matriarch@CLUSTER`",
                     unit.name, fmt::join(unit.variables, ", "))};
 }
 
@@ -57,7 +58,7 @@ model::Credentials user_in(const boost::json::object& configuration, const char*
   return {.username = model::text_at(user, "username"), .password = model::text_at(user, "password"), .other = {}};
 }
 
-// Ctrl-C and the end of the operator's connection do nothing meanwhile.
+// Ignores Ctrl-C and the loss of the user's terminal while it exists.
 class Undisturbed {
  public:
   Undisturbed() {
@@ -83,14 +84,15 @@ Adoption::Adoption(Client& client, const LocalServers& servers, const std::strin
       data_dir_(std::visit([](const auto& owner) { return owner.data_dir; }, owner_)),
       server_(must(servers.describe(data_dir_))) {
   if (server_.is_standby)
-    throw Failure{fmt::format("the server on {} is a standby: run this where its primary is", data_dir_)};
+    throw Failure{fmt::format("the server in {} is a standby: run this command on its primary's host", data_dir_)};
   std::visit([](const auto& owner) { refuse_variables(owner); }, owner_);
-  // The agent starts every server as a standby, which keeps nothing that is unlogged.
+  // The agent starts every server as a standby, which discards unlogged data.
   if (!server_.unlogged.empty() && !may_empty_unlogged)
-    throw Failure{fmt::format(
-        "in a cluster, unlogged tables and sequences begin anew whenever the primary changes or its service restarts, "
-        "and so also now:\n  {}\nKeep them by ALTER TABLE ... SET LOGGED, or add --empty-unlogged",
-        fmt::join(server_.unlogged, "\n  "))};
+    throw Failure{
+        fmt::format("in a cluster, unlogged tables and sequences are reset whenever the primary changes or its service "
+                    "restarts. These would be reset now:\n  {}\nTo keep their contents, run ALTER TABLE ... SET "
+                    "LOGGED; otherwise add --empty-unlogged",
+                    fmt::join(server_.unlogged, "\n  "))};
 }
 
 void Adoption::describe(node_files::Place& place) const {
@@ -101,7 +103,8 @@ void Adoption::describe(node_files::Place& place) const {
   if (place.bin_dir.empty())
     place.bin_dir = unit != nullptr ? unit->bin_dir : fmt::format("/usr/lib/postgresql/{}/bin", version);
   if (std::to_string(major_version_of(place)) != version)
-    throw Failure{fmt::format("--bin-dir {} is not PostgreSQL {}, which the data need", place.bin_dir, version)};
+    throw Failure{fmt::format("--bin-dir {} does not contain PostgreSQL {}, which the data directory requires",
+                              place.bin_dir, version)};
 }
 
 boost::json::object Adoption::configuration(boost::json::object first_node) const {
@@ -115,7 +118,7 @@ void Adoption::tell() const {
     for (std::string file; files >> file;) {
       if (file.starts_with(host::kOwnUnits))
         client_.warn(
-            "{} does not apply to the new service. If the server needs that, put it on each host into "
+            "{} does not apply to the new service. If the server needs its settings, add them on each host with "
             "`systemctl edit matriarch@CLUSTER`",
             file);
     }
@@ -131,13 +134,14 @@ void Adoption::make_users(const boost::json::object& configuration) const {
 }
 
 void Adoption::check(const std::string& file) const {
-  // Its port is taken, by the server itself.
+  // -i skips the port check, because the server itself is using the port.
   const auto sound =
       host::run({"runuser", "-u", "postgres", "--", "/usr/bin/matriarch", "-i", "--validate-config", file});
   if (!sound)
-    throw Failure{fmt::format(
-        "the configuration made for this server would not work; it goes on as before. Take {} away: {} leave --force",
-        file, client_.program())};
+    throw Failure{
+        fmt::format("the configuration generated for this server would not work; the server keeps running as before. "
+                    "To remove {}, run: {} leave --skip-cluster-checks",
+                    file, client_.program())};
 }
 
 void Adoption::replace_server(const std::string& store_directory, const std::function<void()>& start_node) const {

@@ -34,20 +34,22 @@ using namespace std::chrono_literals;
 void choose_postgresql(node_files::Place& place, const std::string& cluster) {
   const auto installed = host::installed_postgresql();
   if (place.bin_dir.empty() && installed.empty())
-    throw Failure{fmt::format("there is no PostgreSQL on this host: {}, or name its programs with --bin-dir",
-                              host::how_to_install(0))};
+    throw Failure{
+        fmt::format("PostgreSQL is not installed on this host: run `{}`, or specify its binaries with --bin-dir",
+                    host::how_to_install(0))};
   if (place.bin_dir.empty()) place.bin_dir = installed.front().bin_dir;
   if (place.data_dir.empty())
     place.data_dir = fmt::format("{}/{}/{}", host::postgresql_home(), major_version_of(place), cluster);
 }
 
-// A slot that nobody reads is kept, so it must not fill the disk.
+// Slots are kept even if nobody reads them, so they must not be able to fill the disk.
 void limit_wal_of_slots(boost::json::object& configuration, const std::string& wanted) {
   const std::filesystem::path data_dir = host::nearest_existing(wanted);
   std::error_code failed;
   const std::uintmax_t megabytes = std::filesystem::space(data_dir, failed).capacity >> 20U;
   if (failed)
-    throw Failure{fmt::format("the size of the disk of {} is not known: {}", data_dir.string(), failed.message())};
+    throw Failure{
+        fmt::format("could not determine the size of the file system of {}: {}", data_dir.string(), failed.message())};
   configuration.at("bootstrap").at("dcs").at("matriarch").as_object()["slot_wal_budget"] =
       megabytes >= 40 << 10 ? fmt::format("{}GB", megabytes / 4 >> 10U) : fmt::format("{}MB", megabytes / 4);
 }
@@ -57,7 +59,7 @@ bool leads(const boost::json::object& status) {
   return model::text_at(status, "state") == "running" && (role == "primary" || role == "master");
 }
 
-// Runs initdb on trial. The service would fail at a wrong locale only after the files are written.
+// Does a trial run of initdb. The service would notice an invalid locale only after the files are written.
 void try_language(const node_files::Place& place, const boost::json::array& options) {
   const std::string directory = fmt::format("{}/matriarch-trial-{}", host::postgresql_home(), ::getpid());
   Words command =
@@ -69,7 +71,8 @@ void try_language(const node_files::Place& place, const boost::json::array& opti
   const auto tried = host::output_of(std::move(command));
   const auto removed = system::remove_tree(directory);
   if (!tried)
-    throw Failure{"initdb refuses that locale or encoding, as it says above. `locale -a` lists this host's locales"};
+    throw Failure{
+        "initdb rejected that locale or encoding; see its message above. `locale -a` lists this host's locales"};
   if (!removed) throw Failure{removed.error().message()};
 }
 
@@ -89,8 +92,9 @@ std::string dashboard_of(const boost::json::object& configuration) {
 
 boost::json::array take_over(Client& client, NewNode& node, const Adoption& former) {
   const std::string store = host::store_directory_of(client.settings().scope);
-  const std::string way_back = fmt::format("To have the server back as it was: {} leave --force", client.program());
-  node.say("PostgreSQL stops, and starts again as a node of the cluster. " + way_back);
+  const std::string way_back =
+      fmt::format("To return the server to its previous state, run: {} leave --skip-cluster-checks", client.program());
+  node.say("restarting PostgreSQL as a node of the cluster. " + way_back);
   try {
     former.replace_server(store, [&] { node.start_service(); });
     node.follow(leads);
@@ -102,7 +106,7 @@ boost::json::array take_over(Client& client, NewNode& node, const Adoption& form
   }
 }
 
-// With archiving from the first start. The stanza is named once the repository has it.
+// Enables archiving from the first start. The stanza is recorded only once the repository has it.
 void plan_backups(boost::json::object& configuration, const CreateOptions& options, const node_files::Place& place) {
   auto& dynamic = configuration.at("bootstrap").at("dcs").as_object();
   if (!options.is_drill) dynamic["postgresql"] = node_files::with_backups(dynamic, options.stanza).at("postgresql");
@@ -120,7 +124,7 @@ client::Operator::Hears progress_of(Client& client) {
   return [&client](const std::string& line) { client.inform("{}", line); };
 }
 
-// A dry run by another user than root cannot look as PostgreSQL's user.
+// A dry run without root cannot examine the repository as PostgreSQL's user.
 void open_repository(Client& client, const CreateOptions& options, node_files::Place& place,
                      std::optional<FirstRepository>& repository) {
   const node_files::BackupConfiguration configuration = backup_configuration(client, options, place);
@@ -145,8 +149,8 @@ void start_and_await_lead(NewNode& node) {
   node.tell_derived_parameters();
 }
 
-// The file that lets a node with data form a store. Until that node has led, its content tells which recovery may be
-// continued.
+// The file that lets a node with data form a store. Until that node has been the primary, the file's content identifies
+// the recovery that may be continued.
 std::string permit_of(const CreateOptions& options) {
   return node_files::founding_permit(host::store_directory_of(options.cluster));
 }
@@ -159,9 +163,10 @@ void start_on_recovered_data(Client& client, NewNode& node, const CreateOptions&
     start_and_await_lead(node);
   });
   if (!failure.empty())
-    throw Failure{fmt::format(
-        "{}\nThe recovered data stays in {}. When that is mended, the same command goes on without fetching it again",
-        failure, node.place().data_dir)};
+    throw Failure{
+        fmt::format("{}\nThe recovered data remains in {}. After you fix the problem, the same command continues "
+                    "without fetching it again",
+                    failure, node.place().data_dir)};
   must(host::remove(permit_of(options)));
 }
 
@@ -179,7 +184,9 @@ boost::json::array begin(Client& client, NewNode& node, const CreateOptions& opt
     }
     const std::string failure = failure_of([&] { set_up_backups(true); });
     if (!failure.empty())
-      throw Failure{failure + "\nThe cluster runs. When that is mended, go on with `backup setup --repo` and `invite`"};
+      throw Failure{
+          failure +
+          "\nThe cluster is running. After you fix the problem, continue with `backup setup --repo` and `invite`"};
   }
   return invite_others(client, node);
 }
@@ -187,8 +194,10 @@ boost::json::array begin(Client& client, NewNode& node, const CreateOptions& opt
 boost::json::object conclude(Client& client, const NewNode& node, const boost::json::object& configuration,
                              boost::json::object document, bool is_from_backup) {
   document["dashboard"] = dashboard_of(configuration);
-  client.tell("Dashboard: {}\n  Its login is restapi.authentication in {}\n  Browsers and curl have to trust {}",
-              dashboard_of(configuration), node.files().configuration, node.files().authority);
+  client.tell(
+      "Dashboard: {}\n  Log in with restapi.authentication from {}\n  Browsers and curl must trust the CA certificate "
+      "{}",
+      dashboard_of(configuration), node.files().configuration, node.files().authority);
   if (is_from_backup) document["left_to_do"] = tell_what_is_left(client, node.place());
   return document;
 }
@@ -202,13 +211,13 @@ boost::json::object continue_from_backup(Client& client, const CreateOptions& op
   NewNode node(client, options.cluster, place);
   const boost::json::object configuration = client.local_configuration().raw;
   if (client.is_dry_run()) return node.show(configuration);
-  node.say("going on with the data that was recovered before");
+  node.say("continuing with the previously recovered data");
   auto document = node.document();
   document["join"] = begin(client, node, options, set_up_backups);
   return conclude(client, node, configuration, std::move(document), options.from_backup);
 }
 
-// Compares the options that count only when a cluster is made with the file's section `bootstrap`. A node that has
+// Compares the options that matter only when a cluster is created with the file's section `bootstrap`. A node that has
 // joined has no such section.
 void compare_bootstrap(const RepeatedNode& node, const CreateOptions& options, const boost::json::object& file) {
   const boost::json::value present = model::object_at(file, "bootstrap");
@@ -228,7 +237,7 @@ boost::json::object create_again(Client& client, const CreateOptions& options, c
   RepeatedNode node(client, file, options.node, options.place);
   const boost::json::object configuration = client.local_configuration().raw;
   node.require_cluster(options.cluster, client.settings().scope);
-  node.require_same("its kind", "member", node.is_witness() ? "witness" : "member");
+  node.require_same("its type", "member", node.is_witness() ? "witness" : "member");
   if (!options.vip.empty())
     node.require_same("--vip", model::text_at(options.vip, "address"),
                       model::text_at(model::object_at(model::object_at(configuration, "matriarch"), "vip"), "address"));
@@ -245,8 +254,8 @@ boost::json::object create_again(Client& client, const CreateOptions& options, c
 boost::json::object create(Client& client, const CreateOptions& options, const LocalServers& servers,
                            const SetUpBackups& set_up_backups) {
   node_files::Place place = options.place;
-  // --from and --from-backup cannot be repeated: nobody can tell afterwards whether the node has the data that is
-  // meant.
+  // --from and --from-backup cannot be repeated, because it is impossible to tell afterwards whether the node has the
+  // requested data.
   std::optional<std::string> file = host::Files(options.cluster).configuration;
   if (!system::exists(*file)) file = place.is_beside ? std::nullopt : host::existing_node();
   if (file && !options.from && !options.from_backup) return create_again(client, options, *file, set_up_backups);
@@ -274,7 +283,7 @@ boost::json::object create(Client& client, const CreateOptions& options, const L
     configuration.at("bootstrap").at("initdb") = initdb;
   }
   if (options.node.site) configuration["site"] = *options.node.site;
-  if (!former) {  // that keeps its own settings, and a slot of it may be beyond the limit
+  if (!former) {  // an adopted server keeps its settings, and one of its slots may already exceed the limit
     limit_wal_of_slots(configuration, place.data_dir);
     node_files::derive_parameters(configuration, system::measure_capacity().value_or(system::Capacity()).cores);
     node_files::log_and_watch_clients(configuration, major_version_of(place));
@@ -305,7 +314,7 @@ boost::json::object create(Client& client, const CreateOptions& options, const L
     client.load(node.files().configuration);
     document["join"] = former ? take_over(client, node, *former) : begin(client, node, options, set_up_backups);
   } else {
-    client.tell("Start it: systemctl enable --now {}. Then, for the other hosts: {} invite",
+    client.tell("To start the node, run: systemctl enable --now {}. Then, to add other hosts, run: {} invite",
                 host::service_of(options.cluster), node.invocation());
   }
   return conclude(client, node, configuration, std::move(document), options.from_backup);

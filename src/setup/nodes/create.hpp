@@ -15,7 +15,7 @@ struct CreateOptions {
   std::optional<node_files::Repository> repository;
   std::string stanza;
   boost::json::object target, vip;
-  std::string recovery;  // which data was asked for, as it was typed
+  std::string recovery;  // the requested recovery, as the user typed it
   bool from_backup = false, is_drill = false, may_empty_unlogged = false;
   std::optional<node_files::Pace> pace;
   std::optional<node_files::Language> language;
@@ -23,11 +23,11 @@ struct CreateOptions {
   node_files::Place place;
 };
 
-// Has the running cluster use the repository of the options. Returns whether anything has changed.
+// Makes the running cluster use the repository in the options. Returns whether anything has changed.
 using SetUpBackups = std::function<bool(bool may_restart)>;
 
-// On a host that has its node already, it only compares that with the options. Returns the document for --json.
-// Throws Failure.
+// If the host already has its node, only compares that node with the options. Returns the document for --json. Throws
+// Failure.
 boost::json::object create(Client& client, const CreateOptions& options, const LocalServers& servers,
                            const SetUpBackups& set_up_backups);
 

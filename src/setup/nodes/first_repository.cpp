@@ -25,7 +25,7 @@ namespace fs = std::filesystem;
 namespace json = boost::json;
 using model::text_at;
 
-// In a Pod it is PostgreSQL's user already.
+// In a Pod, this process already runs as PostgreSQL's user.
 bool is_root() {
   return ::geteuid() == 0;
 }
@@ -42,8 +42,8 @@ void make_drill(json::object& configuration, const std::string& stanza) {
                              {{"matriarch", json::object{{"backup", json::object{{"drill_of", stanza}}}}}});
 }
 
-// The parameters that the former cluster had set above their defaults: its applications and prepared transactions need
-// that room.
+// The parameters that the former cluster had raised above their defaults. Its applications and prepared transactions
+// need these limits.
 json::object raised_parameters(const json::object& of_data) {
   json::object parameters;
   for (const auto& [line, usual] : {std::pair("max_connections", 100),
@@ -85,10 +85,10 @@ FirstRepository::~FirstRepository() {
   fs::remove_all(directory_, goes_at_the_next_boot);
 }
 
-// In a process of PostgreSQL's user, for as long as it takes.
+// Runs the step in a process of PostgreSQL's user, without a timeout.
 json::object FirstRepository::run(const std::string& step, const node_files::Place& place) const {
   auto variables = environment_;
-  variables.erase("TMPDIR");  // may be root's alone
+  variables.erase("TMPDIR");  // may be accessible only to root
   variables["PGBACKREST_CONFIG"] = directory_ + "/pgbackrest.conf";
   Words environment;
   for (const auto& [name, value] : variables) environment.push_back(fmt::format("{}={}", name, value));
@@ -116,16 +116,17 @@ json::object FirstRepository::run(const std::string& step, const node_files::Pla
   if (!ended) throw Failure{ended.error().message()};
   const auto news = model::read_json(ended->output);
   if (!news || !news->is_object())
-    throw Failure{fmt::format("the step {} {}: {}", step, system::describe(ended->status), line)};
+    throw Failure{fmt::format("step {} {}: {}", step, system::describe(ended->status), line)};
   if (news->get_object().contains("failure")) throw Failure{text_at(news->get_object(), "failure")};
   return news->at("result").as_object();
 }
 
 void FirstRepository::require_unused(const node_files::Place& place) const {
   if (has_backups(place))
-    throw Failure{fmt::format(
-        "the repository has backups of another cluster {}: choose another place or --stanza, or --from-backup",
-        stanza_)};
+    throw Failure{
+        fmt::format("the repository already holds backups of another cluster in stanza {}: choose another repository "
+                    "or --stanza, or restore them with --from-backup",
+                    stanza_)};
 }
 
 void FirstRepository::choose_system(const json::object& target, bool is_drill, node_files::Place& place) {
@@ -134,16 +135,17 @@ void FirstRepository::choose_system(const json::object& target, bool is_drill, n
   const json::object system = run("look", {});
   if (system.empty())
     throw Failure{fmt::format(
-        "the repository has no backup of a cluster {}: if its name there was another, give that as --stanza", stanza_)};
+        "the repository has no backup in stanza {}: if the cluster used another stanza, specify it with --stanza",
+        stanza_)};
   aim_.insert(system.begin(), system.end());
   const int version = static_cast<int>(model::parse_integer(text_at(system, "version")).value_or(0));
   if (place.bin_dir.empty()) place.bin_dir = host::programs_of(version).value_or("");
   if (place.bin_dir.empty() || major_version_of(place) != version)
-    throw Failure{fmt::format("the backup is of PostgreSQL {}: {}, or name its programs with --bin-dir", version,
-                              host::how_to_install(version))};
+    throw Failure{fmt::format("the backup is of PostgreSQL {}: run `{}`, or specify its binaries with --bin-dir",
+                              version, host::how_to_install(version))};
 }
 
-// This host does not have their certificate authority, and asks nothing secret.
+// Certificates are not verified: this host does not have the former members' CA, and the request contains no secret.
 void FirstRepository::require_silence() const {
   boost::asio::io_context io;
   const auto calls = client::make_member_calls(io.get_executor(), {}, true);
@@ -152,8 +154,8 @@ void FirstRepository::require_silence() const {
         net::result_of(io, calls->call({.api_url = url, .endpoint = "patroni", .timeout = std::chrono::seconds(2)}));
     if (text_at(object_in(answer), "database_system_identifier") != text_at(aim_, "system_id") || !answer) continue;
     throw Failure{
-        fmt::format("a member of that cluster still answers, at {}, and two clusters must not write to one repository. "
-                    "For a trial, add --drill. Otherwise stop all its members for good",
+        fmt::format("a member of that cluster is still responding at {}, and two clusters must not write to the same "
+                    "repository. For a test, add --drill. Otherwise, stop all its members permanently",
                     url)};
   }
 }
@@ -162,28 +164,29 @@ void FirstRepository::plan(const node_files::Place& place) {
   const bool is_drill = aim_.at("is_drill") == true;
   if (!is_drill) require_silence();
   for (const auto& [key, value] : run("plan", place)) aim_[key] = value;
-  progress_(fmt::format("The data is that of {}. {}",
+  progress_(fmt::format("Recovery target: {}. {}",
                         operations::target_text(operations::decode<operations::RecoveryTarget>(aim_)),
                         text_at(aim_.at("plan").as_object(), "says")));
   if (const std::string later = text_at(aim_, "upgraded_to"); !later.empty())
     progress_(fmt::format(
-        "That is before the cluster went to PostgreSQL {}: nothing of the time after that is recovered.", later));
-  progress_(fmt::format(
-      "Replication slots and the rows of unlogged tables are lost. It gets the last shared configuration and pg_hba, "
-      "and new passwords for postgres, replicator and rewinder.\n{}",
-      is_drill
-          ? "This is a drill: it archives nothing, and runs no job of pg_cron. Its subscriptions, foreign tables "
-            "and dblink reach no server."
-          : "Its subscriptions are disabled. It takes the repository over: the old cluster can write there no more."));
+        "That is before the cluster was upgraded to PostgreSQL {}, so nothing from after the upgrade is recovered.",
+        later));
+  progress_(
+      fmt::format("Replication slots and the rows of unlogged tables are lost. The new cluster gets the latest dynamic "
+                  "configuration and pg_hba, and new passwords for postgres, replicator and rewinder.\n{}",
+                  is_drill ? "This is a test cluster (--drill): it archives no WAL and runs no pg_cron jobs. Its "
+                             "subscriptions, foreign tables and dblink cannot reach any server."
+                           : "Its subscriptions are disabled. It takes over the repository, so the old cluster can no "
+                             "longer write to it."));
 }
 
 void FirstRepository::recover(const node_files::Place& place, json::object& configuration, bool keeps_pace) {
-  // Everybody can read a command line.
+  // The credentials are passed in a file, because every user can read a command line.
   aim_["file_of_logins"] = write("logins.json", json::serialize(configuration.at("postgresql").at("authentication")));
   json::object recovered;
   if (const std::string failure = failure_of([&] { recovered = run("recover", place); }); !failure.empty())
-    throw Failure{fmt::format("{}\nWhat was fetched stays in {}/{}, and the same command uses it again", failure,
-                              place.data_dir, node_files::kRecoveredData)};
+    throw Failure{fmt::format("{}\nThe data fetched so far remains in {}/{}, and is reused if you repeat the command",
+                              failure, place.data_dir, node_files::kRecoveredData)};
   json::object& inherited = recovered.at("configuration").as_object();
   if (keeps_pace) {
     for (const char* key : {"ttl", "loop_wait", "retry_timeout"}) inherited.erase(key);
@@ -210,7 +213,7 @@ json::array tell_what_is_left(Client& client, const node_files::Place& place) {
   json::array steps;
   std::ifstream lines(fs::path(place.data_dir) / node_files::kLeftToDo);
   for (std::string line; std::getline(lines, line); steps.emplace_back(line))
-    client.tell("{}  - {}", steps.empty() ? "\nLeft to do:\n" : "", line);
+    client.tell("{}  - {}", steps.empty() ? "\nRemaining manual steps:\n" : "", line);
   return steps;
 }
 

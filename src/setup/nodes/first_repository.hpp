@@ -1,4 +1,4 @@
-// A repository before there is a cluster: a look at it, and the recovery of `create --from-backup` or of a Pod.
+// Access to a repository before a cluster exists: inspecting it, and the recovery for `create --from-backup` or a Pod.
 #pragma once
 
 #include "model/json_fields.hpp"
@@ -7,7 +7,8 @@
 
 namespace matriarch::setup {
 
-// Everything throws Failure. The repository is reached by a file of its own, which goes with this object.
+// Every function throws Failure. The repository is reached through a temporary configuration file, which is removed
+// with this object.
 class FirstRepository {
  public:
   FirstRepository(settings::Environment environment, client::Operator::Hears progress,
@@ -20,24 +21,24 @@ class FirstRepository {
   // A new cluster must not share its stanza with the backups of another.
   void require_unused(const node_files::Place& place) const;
 
-  // Finds the system that `target` lies in, and programs for it unless the place has some.
+  // Finds the database system that contains `target`, and binaries of its version unless `place` already names some.
   void choose_system(const boost::json::object& target, bool is_drill, node_files::Place& place);
-  // After choose_system(): matriarch.restored_to of the cluster that has written there last.
+  // After choose_system(): matriarch.restored_to of the cluster that last wrote to the repository.
   std::string former_restore() const { return model::text_at(aim_, "restored_to"); }
-  // Prints which backup and timeline are used, and where the recovery ends. Unless it is a drill, it refuses while a
-  // former member answers.
+  // Prints which backup and timeline are used, and where the recovery ends. Except for a drill, refuses to continue
+  // while a former member responds.
   void plan(const node_files::Place& place);
-  // Leaves the data in a directory below the data directory, and fits the first node's file to it and to the
-  // lost cluster's configuration. With `keeps_pace`, the file keeps its own times of a failover.
+  // Recovers into a subdirectory of the data directory, and adapts the first node's file to that data and to the lost
+  // cluster's configuration. With `keeps_pace`, the file keeps its own failover timeouts.
   void recover(const node_files::Place& place, boost::json::object& configuration, bool keeps_pace);
-  // Moves the recovered data up into the data directory. The agent then takes it as any data that is there, and never
-  // puts it aside as a failed bootstrap.
+  // Moves the recovered data up into the data directory. The agent then treats it as existing data, and never sets it
+  // aside as a failed bootstrap.
   void adopt(const node_files::Place& place) const { run("adopt", place); }
 
  private:
   boost::json::object run(const std::string& step, const node_files::Place& place) const;
   void require_silence() const;
-  // Into its directory, for PostgreSQL's user alone. Returns the path.
+  // Writes a file that only PostgreSQL's user can read into the temporary directory. Returns the path.
   std::string write(const std::string& name, const std::string& text) const;
 
   settings::Environment environment_;
@@ -46,10 +47,10 @@ class FirstRepository {
   boost::json::object aim_;
 };
 
-// The first node's file, which never runs initdb.
+// Changes the first node's file so that the node never runs initdb.
 void begin_from_backup(boost::json::object& configuration, const node_files::Place& place, const std::string& stanza,
                        bool is_drill);
-// Prints and returns what the lost cluster had, and the new one gets only by the operator's hand.
+// Prints and returns what the lost cluster had and the administrator must set up manually in the new one.
 boost::json::array tell_what_is_left(Client& client, const node_files::Place& place);
 
 }  // namespace matriarch::setup

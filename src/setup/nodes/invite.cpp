@@ -9,15 +9,16 @@ namespace matriarch::setup {
 model::Member inviting_member(Client& client) {
   const auto cluster = client.read(client.cluster_name(std::nullopt));
   const auto* leader = cluster->leader_member();
-  if (leader == nullptr) throw Failure{"nobody leads this cluster: a new node could not be copied from anybody"};
+  if (leader == nullptr)
+    throw Failure{"this cluster has no primary, so a new node has nothing to take a base backup from"};
   return *leader;
 }
 
 std::string strings_to_print_again(const Client& client, std::string_view member) {
   return fmt::format(
-      "A connection string that lists the former members finds no primary while {} leads. Once it has joined, print "
-      "each again that came from `{} dsn` with --all, --for or --via direct, and each file of `generate` that nothing "
-      "follows. Strings for a router or a virtual IP stay right",
+      "Connection strings that list only the existing members will find no primary while {} is the primary. After it "
+      "has joined, regenerate the strings that came from `{} dsn` with --all, --for or --via direct, and any files "
+      "from `generate` that are not updated automatically. Strings for a router or a virtual IP remain valid",
       member, client.program());
 }
 
@@ -25,10 +26,10 @@ Invited ask_for_token(Client& client) {
   const model::Member leader = inviting_member(client);
   const auto answer = client.call({.api_url = leader.api_url, .method = "POST", .endpoint = "matriarch/invitations"});
   const auto document = object_if_ok(answer);
-  if (!document) throw Failure{fmt::format("{} gives no token: {}", leader.name, describe(answer))};
+  if (!document) throw Failure{fmt::format("{} did not issue a join token: {}", leader.name, describe(answer))};
   const auto& given = *document;
   const auto* port = given.if_contains("port");
-  // The end of an IPv6 address would be taken for a port.
+  // An IPv6 address always gets its port, because its last group would be mistaken for one.
   const bool is_usual =
       port == nullptr || (*port == 8008 && model::text_at(given, "host").find(':') == std::string::npos);
   return {model::text_at(given, "host") + (is_usual ? "" : ":" + boost::json::serialize(*port)),
@@ -40,10 +41,10 @@ boost::json::array invite_others(Client& client, NewNode& node) {
   boost::json::array commands;
   for (int i = 0; i < kFirstTokens; ++i)
     commands.emplace_back(ask_for_token(client).command() + (node.place().is_beside ? " --beside" : ""));
-  client.tell("\nOn each other host, within an hour; each line lets one in:");
+  client.tell("\nRun one of these on each other host within an hour (each works once):");
   for (const auto& command : commands) client.tell("  {}", command.get_string().c_str());
   client.tell(
-      "\nMore of them: {0} invite. A third host that only votes: add --witness.\nTo connect on this host: "
+      "\nFor more tokens, run: {0} invite. For a third host that only votes, add --witness.\nTo connect on this host: "
       "runuser -u postgres -- psql{1}",
       node.invocation(), node.place().port == 5432 ? "" : fmt::format(" -p {}", node.place().port));
   return commands;

@@ -1,4 +1,4 @@
-// Tokens that let other hosts in. Everything throws Failure.
+// Join tokens for other hosts. Every function throws Failure.
 #pragma once
 
 #include <string>
@@ -20,7 +20,7 @@ struct Invited {
 // The leader.
 model::Member inviting_member(Client& client);
 Invited ask_for_token(Client& client);
-// Tells the commands for the other hosts, and returns them. REQUIRES: the node leads.
+// Prints the commands for the other hosts, and returns them. REQUIRES: the node is the leader.
 boost::json::array invite_others(Client& client, NewNode& node);
 // What a new `member` means for the applications' connection strings.
 std::string strings_to_print_again(const Client& client, std::string_view member);

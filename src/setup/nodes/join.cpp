@@ -24,13 +24,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The certificate is made for this key, which stays here.
+// The certificate is issued for the key in `guest`'s request. The key itself never leaves this host.
 boost::json::object ask_to_join(Client& client, const std::string& member, const node_files::Invitation& invitation,
                                 const boost::json::object& guest) {
   const auto address = settings::parse_host_port(member, 8008);
-  if (!address) throw Failure{fmt::format("'{}' is no address of a node", member)};
-  // The token names the cluster's own authority, and any of its nodes will do: by whatever name or router it is
-  // reached.
+  if (!address) throw Failure{fmt::format("'{}' is not a valid node address", member)};
+  // The token identifies the cluster's own CA, and any of its nodes will do, so the host name is not verified: the node
+  // may be reached by any name or through a router.
   auto tls = net::make_client_context({.verify_host = false, .authority_sha256 = invitation.fingerprint});
   if (!tls) throw Failure{tls.error().what};
   net::HttpClient http(client.io().get_executor(),
@@ -42,11 +42,11 @@ boost::json::object ask_to_join(Client& client, const std::string& member, const
   const auto answer = client.wait(http.request(std::move(request), 45s));
   if (!answer && answer.error().failure == net::NetFailure::kTls)
     throw Failure{
-        fmt::format("{} is no node of the cluster that gave this token, or the token was not copied whole: {}", member,
-                    answer.error().what)};
-  if (!answer) throw Failure{fmt::format("{} cannot be asked: {}", member, answer.error().what)};
+        fmt::format("{} is not a node of the cluster that issued this token, or the token was copied incorrectly: {}",
+                    member, answer.error().what)};
+  if (!answer) throw Failure{fmt::format("could not connect to {}: {}", member, answer.error().what)};
   const auto document = object_if_ok(answer);
-  if (!document) throw Failure{fmt::format("{} refuses: {}", member, answer->body)};
+  if (!document) throw Failure{fmt::format("{} rejected the request: {}", member, answer->body)};
   return *document;
 }
 
@@ -65,7 +65,7 @@ node_files::Place place_in(const boost::json::object& configuration) {
           .port = address ? address->port : std::uint16_t{5432}};
 }
 
-// What the operator has not chosen is as on the node that answered, in this host's layout.
+// Paths that the user has not chosen are taken from the node that responded, and adapted to this host's layout.
 void fit_to_host(boost::json::object& configuration, const boost::json::object& answer,
                  const node_files::Place& chosen) {
   auto* section = model::section_at(configuration, "postgresql");
@@ -76,7 +76,8 @@ void fit_to_host(boost::json::object& configuration, const boost::json::object& 
     host::use_own_programs(*section, *major);
 }
 
-// Finds this host's interface for the virtual IP. A host in another network gets no virtual IP: then this returns why.
+// Finds this host's interface for the virtual IP. A host in another network gets no virtual IP, and the function then
+// returns the reason.
 std::string fit_virtual_ip(boost::json::object& configuration) {
   const auto vip = model::object_at(model::object_at(configuration, "matriarch"), "vip");
   if (vip.empty()) return {};
@@ -98,17 +99,19 @@ void check_needs(Client& client, const JoinOptions& asked, const boost::json::ob
                  const boost::json::object& configuration) {
   const auto needs = model::field_at<std::optional<model::HostNeeds>>(answer, "needs");
   if (!needs)
-    return client.warn("libraries and locales were not checked: {} runs no server, or version 0.4.0", asked.member);
+    return client.warn(
+        "libraries and locales were not checked, because {} is not running PostgreSQL or runs Matriarch 0.4.0",
+        asked.member);
   const std::string bin_dir = model::text_at(model::object_at(configuration, "postgresql"), "bin_dir");
   auto unmet = unmet_needs(*needs, library_directory(client, bin_dir));
   if (std::string why = why_icu_differs(*needs, bin_dir); !why.empty()) unmet.push_back(std::move(why));
   if (unmet.empty()) return;
   const std::string text = fmt::format("this host differs from the cluster:\n- {}", fmt::join(unmet, "\n- "));
   if (asked.accepts_differences) return client.warn("{}", text);
-  throw Failure{text + "\nNothing was copied, and the token still holds. To join all the same: --accept-differences"};
+  throw Failure{text + "\nNothing was copied, and the token is still valid. To join anyway, add --accept-differences"};
 }
 
-// Its server streams a moment before its key says so.
+// The server starts streaming shortly before its member key says so.
 void await_leader(Client& client) {
   for (auto wait = client.waiting(30s, 50ms); wait.again();) {
     const auto view = client.try_read(client.cluster_name(std::nullopt));
@@ -116,18 +119,19 @@ void await_leader(Client& client) {
   }
 }
 
-// The store gives votes to a second and a third member together, a moment after the third has caught up. Until then
-// the loss of one host stops the cluster.
+// The store makes the second and third members voters together, shortly after the third has caught up. Until then the
+// loss of one host stops the cluster.
 void await_votes(Client& client, const NewNode& node) {
   for (auto wait = client.waiting(10s, 50ms); wait.again();) {
     const auto members = client.store_members();
     if (!members || (members->answered && (members->all.size() < 3 || members->voters >= 3))) return;
   }
-  client.warn("the store does not show three votes yet, so the loss of one host may stop the cluster. See: {} status",
-              node.invocation());
+  client.warn(
+      "the store does not have three voting members yet, so the loss of one host may stop the cluster. See: {} status",
+      node.invocation());
 }
 
-// A witness has no API to follow: its service is ready when the store has begun.
+// A witness has no API to poll: its service is ready when the store has started.
 void begin(NewNode& node, Client& client, bool is_witness, bool is_second_site) {
   node.start_service();
   client.load(node.files().configuration);
@@ -137,18 +141,18 @@ void begin(NewNode& node, Client& client, bool is_witness, bool is_second_site) 
     await_votes(client, node);
   }
   if (is_second_site) {
-    client.tell("{} leads the second site, and follows the first. See: {} status", node.place().name,
-                node.invocation());
+    client.tell("{} is the standby leader of the DR site, and replicates from the primary site. See: {} status",
+                node.place().name, node.invocation());
     await_leader(client);
     invite_others(client, node);
     return;
   }
   client.tell("{} is a {}. See: {} {}", node.place().name,
-              is_witness ? "witness, which votes once the others have let it in" : "standby", node.invocation(),
-              is_witness ? "store status" : "list");
+              is_witness ? "witness, and will vote once the other members have admitted it" : "standby",
+              node.invocation(), is_witness ? "store status" : "list");
 }
 
-// The file of this host's node in the cluster that gave the token, which may be used up.
+// The file of this host's node in the cluster that issued the token. The token may already be used.
 std::optional<std::string> node_in_cluster_of(const node_files::Invitation& invitation) {
   for (const std::string& file : host::existing_nodes()) {
     const auto certificate = system::read_file(host::Files(std::filesystem::path(file).stem()).authority, 64U << 10U);
@@ -158,8 +162,9 @@ std::optional<std::string> node_in_cluster_of(const node_files::Invitation& invi
 }
 
 boost::json::object join_again(Client& client, RepeatedNode node, bool is_of_cluster, bool is_witness) {
-  node.require_cluster("that of the token", is_of_cluster ? "that of the token" : "another " + client.settings().scope);
-  node.require_same("its kind", is_witness ? "witness" : "member", node.is_witness() ? "witness" : "member");
+  node.require_cluster("the token's cluster",
+                       is_of_cluster ? "the token's cluster" : "a different cluster named " + client.settings().scope);
+  node.require_same("its type", is_witness ? "witness" : "member", node.is_witness() ? "witness" : "member");
   return node.tell(node.start());
 }
 
@@ -174,8 +179,8 @@ boost::json::object join(Client& client, const JoinOptions& asked) {
     return join_again(client, RepeatedNode(client, *file, options, place), own.has_value(), is_witness);
   NewNode(client, "", place).check_host();
   if (!host::is_this_host(place.address))
-    throw Failure{fmt::format("--address {} does not lead other hosts to this one, which has {}", place.address,
-                              fmt::join(host::own_addresses(), ", "))};
+    throw Failure{fmt::format("other hosts cannot reach this host at --address {}. Its addresses are: {}",
+                              place.address, fmt::join(host::own_addresses(), ", "))};
   if (!is_witness) install_missing_postgresql(client, place);
   const std::string key = must(node_files::make_key());
   boost::json::object guest{
@@ -193,29 +198,30 @@ boost::json::object join(Client& client, const JoinOptions& asked) {
       {"read_only", is_read_only},
       {"dry_run", true}};
   if (replaces) guest["replace"] = *replaces;
-  // First without using up the token: what is in the way here is found before.
+  // The first request is a dry run that does not use up the token, so that obstacles on this host are found beforehand.
   const auto shown = ask_to_join(client, member, invitation, guest);
   const std::string cluster = model::text_at(shown, "cluster");
   if (is_second_site && !model::flag_at(shown, "second_site"))
-    throw Failure{member + " runs a version without second sites: upgrade Matriarch there"};
+    throw Failure{member + " runs a version that does not support --second-site: upgrade Matriarch there"};
   const bool only_reads = model::flag_at(shown, "read_only");
   if (is_read_only && !only_reads)
-    throw Failure{member + " runs a version without --read-only: upgrade Matriarch there"};
+    throw Failure{member + " runs a version that does not support --read-only: upgrade Matriarch there"};
   if (replaces) {
     const std::string lost = model::text_at(shown, "replaces");
-    if (lost.empty()) throw Failure{member + " runs a version without --replace: use `matriarch store remove` there"};
+    if (lost.empty())
+      throw Failure{member + " runs a version that does not support --replace: use `matriarch store remove` there"};
     guest["replace"] = lost;
-    client.inform("{} takes the place of the lost {}", place.name, lost);
+    client.inform("{} replaces the lost member {}", place.name, lost);
   }
   std::string without_vip;
   const auto configuration_in = [&](const boost::json::object& given) {
     const auto* found = given.if_contains("configuration");
-    if (found == nullptr || !found->is_object()) throw Failure{"the answer has no configuration"};
+    if (found == nullptr || !found->is_object()) throw Failure{"the response contains no configuration"};
     auto configuration = found->get_object();
     if (options.site)
       configuration["site"] = *options.site;
     else if (configuration.contains("site"))
-      throw Failure{fmt::format("{} is in site {}: say with --site where this host is", member,
+      throw Failure{fmt::format("{} is in site {}: specify this host's site with --site", member,
                                 model::text_at(configuration, "site"))};
     if (options.port) node_files::move_port(configuration, place.port);
     fit_to_host(configuration, shown, place);
@@ -226,7 +232,8 @@ boost::json::object join(Client& client, const JoinOptions& asked) {
   };
   const auto proposed = configuration_in(shown);
   must(node_files::check_options_in(proposed));
-  if (!without_vip.empty()) client.warn("this node leads without the virtual IP: {}", without_vip);
+  if (!without_vip.empty())
+    client.warn("this node will not have the virtual IP while it is the primary: {}", without_vip);
   place.tls_names.push_back(model::text_at(shown, "tls_names"));
   place.tls_names = must(node_files::parse_tls_names(place.tls_names));
   NewNode node(client, cluster, place);
@@ -249,11 +256,12 @@ boost::json::object join(Client& client, const JoinOptions& asked) {
   if (!options.no_start)
     begin(node, client, is_witness, is_second_site);
   else
-    client.tell("Start it: systemctl enable --now {}", host::service_of(cluster));
+    client.tell("To start the node, run: systemctl enable --now {}", host::service_of(cluster));
   const std::string former = model::text_at(shown, "former_address");
-  if (!former.empty() && !is_witness) client.inform("The member was at {} before.", former);
+  if (!former.empty() && !is_witness) client.inform("The member's previous address was {}.", former);
   if (only_reads)
-    client.tell("It is read-only. Reports connect to it by: {} dsn --member {}", node.invocation(), place.name);
+    client.tell("It is a read-only member. To get a connection string for reports, run: {} dsn --member {}",
+                node.invocation(), place.name);
   else if (!is_witness && (!replaces || !former.empty()))
     client.inform("{}", strings_to_print_again(client, place.name));
   return node.document();

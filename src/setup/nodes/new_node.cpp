@@ -35,7 +35,7 @@ namespace fs = std::filesystem;
 using namespace std::chrono_literals;
 
 constexpr auto kBetweenLooks = 200ms;
-constexpr auto kUntilAnswer = 15s;  // of a service that was started
+constexpr auto kUntilAnswer = 15s;  // for a service that was just started
 constexpr auto kUntilProgress = 60s;
 
 std::string describe_step(const boost::json::object& status) {
@@ -43,16 +43,16 @@ std::string describe_step(const boost::json::object& status) {
   const std::string replication = model::text_at(status, "replication_state");
   if (state == "running" && !replication.empty()) return fmt::format("{}, {}", role, replication);
   if (state == "stopped") return "looking for the cluster";
-  if (role == "demoted") return "PostgreSQL runs";
+  if (role == "demoted") return "PostgreSQL is running";
   return state == "running" ? role + ", running" : state;
 }
 
-// Each with the file of its node, which may be stopped just now.
+// Maps each port to the file of its node, which may be stopped at the moment.
 std::map<std::uint16_t, std::string> ports_of_nodes() {
   std::map<std::uint16_t, std::string> ports;
   for (const std::string& file : host::existing_nodes()) {
     const settings::Loaded loaded = settings::load({file, {}});
-    if (!loaded.usable()) throw Failure{file + " cannot be read, so the ports of that node are not known"};
+    if (!loaded.usable()) throw Failure{file + " cannot be read, so that node's ports are unknown"};
     for (const std::uint16_t port : node_files::ports_in(loaded.raw)) ports[port] = file;
   }
   return ports;
@@ -70,8 +70,8 @@ void NewNode::check_host() const {
     file = system::exists(files_.configuration) ? std::optional(files_.configuration) : std::nullopt;
   if (file)
     throw Failure{
-        fmt::format("this host has a node already: {0}. Nothing was changed. See how it is: {1} -c {0} status; take it "
-                    "out: {1} -c {0} leave",
+        fmt::format("this host already has a node: {0}. Nothing was changed. To see its state, run: {1} -c {0} status. "
+                    "To remove it, run: {1} -c {0} leave",
                     *file, client_.program())};
 }
 
@@ -80,7 +80,7 @@ void choose_ports(node_files::Place& place, bool keeps_port) {
   const auto is_used = [&](std::uint16_t port) { return used.contains(port); };
   while (std::ranges::any_of(place.other_ports.all(), is_used)) place.other_ports = place.other_ports.next();
   if (keeps_port) return;
-  // A witness has no such port, but the other hosts of its cluster have.
+  // Skip a PostgreSQL port for every earlier node: a witness uses none here, but the other hosts of its cluster do.
   place.port = static_cast<std::uint16_t>(place.port + place.other_ports.api - host::NodePorts().api);
   while (is_used(place.port)) ++place.port;
 }
@@ -88,12 +88,13 @@ void choose_ports(node_files::Place& place, bool keeps_port) {
 void check_ports(boost::json::object configuration) {
   const auto used = ports_of_nodes();
   for (const std::uint16_t port : node_files::ports_in(configuration)) {
-    if (used.contains(port)) throw Failure{fmt::format("port {} belongs to the node of {}", port, used.at(port))};
+    if (used.contains(port))
+      throw Failure{fmt::format("port {} is used by the node configured in {}", port, used.at(port))};
   }
   configuration.erase("postgresql");
   for (const std::uint16_t port : node_files::ports_in(configuration)) {
     if (host::is_taken(port))
-      throw Failure{fmt::format("port {} is taken on this host (see: ss -ltnp 'sport = :{}')", port, port)};
+      throw Failure{fmt::format("port {} is already in use on this host (see: ss -ltnp 'sport = :{}')", port, port)};
   }
 }
 
@@ -114,23 +115,24 @@ void NewNode::write(const boost::json::object& configuration, const node_files::
   if (const auto keyfile = model::text_at(model::object_at(configuration, "matriarch"), "authority_keyfile");
       !keyfile.empty())
     must(node_files::write_tls_names(keyfile, place_.tls_names));
-  // Last: with it the host has a node.
+  // Written last, because this file is what makes the host a node.
   must(host::write_for_service(files_.configuration, settings::to_yaml(configuration)));
-  say(fmt::format("{} is written, and certificates beside it", files_.configuration));
+  say(fmt::format("wrote {} and the node's certificates", files_.configuration));
   if (const auto nodes = host::existing_nodes(); nodes.size() > 1)
-    say(fmt::format("from now on, each command on this host needs -c {}", fmt::join(nodes, " or -c ")));
+    say(fmt::format("from now on, every command on this host needs -c {}", fmt::join(nodes, " or -c ")));
 }
 
 void NewNode::start_service() {
   const std::string service = host::service_of(cluster_);
-  // `enable` has systemd read the units again.
+  // `enable` makes systemd reload its unit files.
   const auto started = host::systemctl({"enable", "--now", service});
   if (!started)
-    throw Failure{fmt::format("{}\nThe files are written. What it says: journalctl -u {}", started.error(), service)};
-  say(fmt::format("{} is started", service));
+    throw Failure{
+        fmt::format("{}\nThe node's files were written. For details, run: journalctl -u {}", started.error(), service)};
+  say(fmt::format("started {}", service));
 }
 
-// How far its copy is, and what went wrong lately.
+// The progress of the node's base backup, and its latest error.
 NewNode::News NewNode::news(const std::string& url) {
   News found;
   const auto status = object_in(client_.call({.api_url = url, .endpoint = "matriarch/status", .timeout = 2s}));
@@ -140,16 +142,17 @@ NewNode::News NewNode::news(const std::string& url) {
   const auto events = answer ? client::read_events(answer->body, place_.name) : std::nullopt;
   const std::string complaint = found.trouble;
   for (const auto& event : events.value_or(std::vector<client::MemberEvent>())) {
-    if (event.kind == "agent_started") found.trouble = complaint;  // not what an earlier attempt met
-    if (event.kind == "copy_failed") found.trouble = "the copy failed: " + model::text_at(event.details, "reason");
+    if (event.kind == "agent_started") found.trouble = complaint;  // forget the errors of an earlier attempt
+    if (event.kind == "copy_failed")
+      found.trouble = "the base backup failed: " + model::text_at(event.details, "reason");
   }
   return found;
 }
 
 void NewNode::follow(const IsDone& is_done) {
   const std::string url = fmt::format("https://{}/", model::host_and_port(client_.settings().restapi.connect_address));
-  std::set<std::string> steps;  // what is said again is no progress
-  std::string step = "the start of the service";
+  std::set<std::string> steps;  // a repeated step is not progress
+  std::string step = "starting the service";
   News latest;
   auto progress = client_.waiting(kUntilProgress, kBetweenLooks), silence = client_.waiting(kUntilAnswer, {});
   while (!silence.is_over() && progress.again()) {
@@ -166,13 +169,13 @@ void NewNode::follow(const IsDone& is_done) {
       if (is_done(status)) return;
     }
   }
-  // The cause is mostly among its last words. Without a journal there is nothing to show.
+  // The cause is usually in the service's last log lines. Without a journal there is nothing to show.
   const auto journal = host::output_of(
       {"journalctl", "-q", "--no-pager", "--output=cat", "--lines=8", "--unit", host::service_of(cluster_)});
   if (journal && !journal->empty()) client_.tell("{}", settings::trimmed(*journal));
-  const char* what = silence.is_over() ? "the node does not answer any more" : "the node gets no further";
-  throw Failure{fmt::format("{}, at: {}{}{}\nIt goes on trying. More: journalctl -u {}", what, step,
-                            latest.trouble.empty() ? "" : "\n", latest.trouble, host::service_of(cluster_))};
+  const char* what = silence.is_over() ? "the node is not responding" : "the node is making no progress";
+  throw Failure{fmt::format("{}; last step: {}{}{}\nThe service keeps trying. For details, run: journalctl -u {}", what,
+                            step, latest.trouble.empty() ? "" : "\n", latest.trouble, host::service_of(cluster_))};
 }
 
 void NewNode::tell_derived_parameters() {
@@ -183,7 +186,8 @@ void NewNode::tell_derived_parameters() {
       say("--memory has no effect until matriarch.derive_parameters is on: see `matriarch doctor`");
     return;
   }
-  say(fmt::format("settings for this host, where you set none. Why: {} config explain NAME", invocation()));
+  say(fmt::format("parameters sized for this host, unless you set them. For the reasons, run: {} config explain NAME",
+                  invocation()));
   std::string line;
   for (const auto& [name, value, reason] : derived) {
     if (line.size() + name.size() > 90) client_.inform("{:8}{}", "", std::exchange(line, ""));
@@ -212,17 +216,18 @@ bool streams_or_leads(const boost::json::object& status) {
 void install_missing_postgresql(Client& client, const node_files::Place& place) {
   if (client.is_dry_run() || !place.bin_dir.empty() || !host::has_apt() || !host::installed_postgresql().empty())
     return;
-  // Debian's package would take data that lies there for a cluster of its own, and start it.
+  // Debian's package would treat existing data there as its own cluster, and start it.
   const auto is_hidden = [](const fs::path& entry) { return entry.filename().string().starts_with('.'); };
   if (!std::ranges::all_of(host::sorted_entries(host::postgresql_home()), is_hidden)) return;
-  client.inform("This host has no PostgreSQL: installing the package postgresql");
+  client.inform("PostgreSQL is not installed on this host: installing the package postgresql");
   if (const auto installed = host::install({"postgresql"}); !installed)
-    throw Failure{fmt::format("{}. Run `{}`, and then this again", installed.error(), host::how_to_install(0))};
+    throw Failure{
+        fmt::format("{}. Run `{}`, and then repeat this command", installed.error(), host::how_to_install(0))};
 }
 
 int major_version_of(const node_files::Place& place) {
   const auto major = host::major_version_in(place.bin_dir);
-  if (!major) throw Failure{fmt::format("{}. Name PostgreSQL's programs with --bin-dir", major.error())};
+  if (!major) throw Failure{fmt::format("{}. Specify PostgreSQL's binaries with --bin-dir", major.error())};
   return *major;
 }
 
@@ -230,8 +235,9 @@ void check_store(const std::string& cluster) {
   const std::string directory = host::store_directory_of(cluster);
   std::error_code error;
   if (fs::exists(directory, error) && !fs::is_empty(directory, error))
-    throw Failure{fmt::format("{0} holds the store of an earlier node of {1}: if that is gone for good, rm -r {0}",
-                              directory, cluster)};
+    throw Failure{
+        fmt::format("{0} holds the store of an earlier node of {1}. If that node is permanently gone, run: rm -r {0}",
+                    directory, cluster)};
 }
 
 }  // namespace matriarch::setup

@@ -1,5 +1,4 @@
-// A node that is set up on this host by `create` or `join`: what may be said of it, its files, its service, and its
-// first steps.
+// A node that `create` or `join` sets up on this host: its options, its files, its service and its startup.
 #pragma once
 
 #include <boost/json.hpp>
@@ -28,17 +27,17 @@ class NewNode {
   const host::Files& files() const { return files_; }
   const node_files::Place& place() const { return place_; }
 
-  // How a command for this node begins.
+  // The program's name, with -c if this node needs it.
   std::string invocation() const;
 
-  // Throws Failure when this host has a node that is in the way. Changes nothing.
+  // Throws Failure if this host has a conflicting node. Changes nothing.
   void check_host() const;
   // Shows the file without its passwords, and returns the document of a dry run.
   boost::json::object show(const boost::json::object& configuration);
   void write(const boost::json::object& configuration, const node_files::Credentials& credentials);
   void start_service();
-  // Prints the node's steps until `is_done` accepts its answer to GET /patroni. Throws Failure, with the cause, if it
-  // falls silent or makes no step for a minute.
+  // Prints the node's steps until `is_done` accepts its response to GET /patroni. Throws Failure, with the cause, if
+  // the node stops responding or makes no progress for a minute.
   using IsDone = std::function<bool(const boost::json::object& status)>;
   void follow(const IsDone& is_done);
   // Prints the parameters that its agent has derived from this host.
@@ -60,21 +59,22 @@ class NewNode {
   std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
 };
 
-// Gives a cluster's first node the next ports that no node of this host has. `keeps_port` is for PostgreSQL's.
+// Gives a cluster's first node the next ports that no node on this host uses. With `keeps_port`, PostgreSQL's port is
+// not changed.
 void choose_ports(node_files::Place& place, bool keeps_port);
-// Throws Failure if another node of this host has a port of that configuration, or somebody listens on one that is not
-// PostgreSQL's. Vacancy looks at that one.
+// Throws Failure if another node on this host uses a port of this configuration, or if any process listens on one.
+// Listeners on PostgreSQL's port are checked by Vacancy instead.
 void check_ports(boost::json::object configuration);
 
 // For NewNode::follow.
 bool streams_or_leads(const boost::json::object& status);
 
-// Matriarch's package brings no server, since it is also installed on applications' hosts. So a host without any gets
-// Debian's now, except in a dry run. Throws Failure.
+// Matriarch's package does not depend on a server, because it is also installed on application hosts. A host without
+// any PostgreSQL therefore gets Debian's now, except in a dry run. Throws Failure.
 void install_missing_postgresql(Client& client, const node_files::Place& place);
-// Of the programs in its `bin_dir`; throws Failure when there are none.
+// The major version of the binaries in `bin_dir`. Throws Failure if there are none.
 int major_version_of(const node_files::Place& place);
-// Throws Failure if an earlier node has left its store here: that would wait for its former peers.
+// Throws Failure if an earlier node has left its store here, because that store would wait for its former peers.
 void check_store(const std::string& cluster);
 
 }  // namespace matriarch::setup

@@ -23,7 +23,7 @@ RepeatedNode::RepeatedNode(Client& client, std::string file, const NodeOptions& 
   client.load(file_);
   const model::Settings& settings = client.settings();
   require_same("its file", host::Files(settings.scope).configuration, file_);
-  // Also where it was not given: a host that was cloned has the node of another.
+  // Compare the name even if --name was not given, because a cloned host has another host's node.
   require_same("its name", place_.name, settings.name.text);
   if (options.address) require_same("--address", place_.address, address_in(settings));
   if (options.site) require_same("--site", *options.site, settings.site);
@@ -39,7 +39,8 @@ RepeatedNode::RepeatedNode(Client& client, std::string file, const NodeOptions& 
   for (const std::string& name : place_.tls_names) {
     if (std::ranges::count(must(node_files::read_tls_names(settings.authority_keyfile)), name) == 0)
       throw Failure{
-          fmt::format("this host has a node already, without the name {0}. To add it: {1} tls renew --tls-name {0}",
+          fmt::format("this host already has a node, whose certificate lacks the name {0}. To add it, run: {1} tls "
+                      "renew --tls-name {0}",
                       name, client.program())};
   }
 }
@@ -47,8 +48,8 @@ RepeatedNode::RepeatedNode(Client& client, std::string file, const NodeOptions& 
 void RepeatedNode::require_same(std::string_view what, const std::string& wanted, const std::string& present) const {
   if (wanted == present) return;
   throw Failure{
-      fmt::format("this host has a node already: {0}. It differs in {2}: '{3}', not '{4}'. Nothing was changed. "
-                  "See how it is: {1} -c {0} status; take it out: {1} -c {0} leave",
+      fmt::format("this host already has a node: {0}. It differs in {2}: '{3}' instead of '{4}'. Nothing was changed. "
+                  "To see its state, run: {1} -c {0} status. To remove it, run: {1} -c {0} leave",
                   file_, client_.program(), what, present, wanted)};
 }
 
@@ -56,7 +57,7 @@ void RepeatedNode::require_cluster(const std::string& wanted, const std::string&
   try {
     require_same("its cluster", wanted, present);
   } catch (const Failure& failure) {
-    throw Failure{std::string(failure.what()) + ". To have a node of each cluster here, add --beside"};
+    throw Failure{std::string(failure.what()) + ". To run nodes of both clusters on this host, add --beside"};
   }
 }
 
@@ -77,7 +78,7 @@ bool RepeatedNode::start() {
 
 boost::json::object RepeatedNode::tell(bool has_changed) const {
   const std::string& cluster = client_.settings().scope;
-  client_.tell("{} is a node of {} already{}", place_.name, cluster, has_changed ? "" : ". Nothing was changed");
+  client_.tell("{} is already a node of {}{}", place_.name, cluster, has_changed ? "" : ". Nothing was changed");
   boost::json::object document = NewNode(client_, cluster, place_).document();
   document["changed"] = has_changed;
   return document;

@@ -1,4 +1,4 @@
-// `create` or `join` on a host that has its node already, as a deployment tool gives them.
+// `create` or `join` on a host that already has its node, as when a deployment tool repeats the command.
 #pragma once
 
 #include "setup/nodes/new_node.hpp"
@@ -13,11 +13,11 @@ class RepeatedNode {
 
   bool is_witness() const { return client_.settings().postgresql.data_dir.empty(); }
   void require_same(std::string_view what, const std::string& wanted, const std::string& present) const;
-  // The same, with the way to a second node.
+  // Like require_same(), but the error also explains how to add a second node.
   void require_cluster(const std::string& wanted, const std::string& present) const;
   // Starts the service, which an earlier attempt may not have reached. True if it was started now.
   bool start();
-  // Says that the node is there already, and returns the document for --json.
+  // Reports that the node already exists, and returns the document for --json.
   boost::json::object tell(bool has_changed) const;
 
  private:

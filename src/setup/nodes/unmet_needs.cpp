@@ -16,7 +16,7 @@
 namespace matriarch::setup {
 namespace {
 
-// The search of PostgreSQL's manual, "Dynamic Loading".
+// Searches as described in PostgreSQL's manual under "Dynamic Loading".
 bool has_library(const std::string& name, std::string_view path, const std::string& library_directory) {
   return std::ranges::any_of(std::views::split(path, ':'), [&](const auto& directory) {
     std::string file = name.contains('/') ? name : fmt::format("{}/{}", std::string_view(directory), name);
@@ -27,7 +27,8 @@ bool has_library(const std::string& name, std::string_view path, const std::stri
   });
 }
 
-// Arguments: the programs' directory, and statements. A server that runs alone takes one statement for each line.
+// The arguments are the directory of the binaries, and the statements. In single-user mode, the server takes one
+// statement per line.
 constexpr const char* kAskTemporaryServer = R"(set -e; cd /; data=$(mktemp -d); trap 'rm -rf "$data"' EXIT
 "${1:+$1/}initdb" --no-sync --auth=reject --locale=C --encoding=UTF8 -D "$data" >/dev/null
 printf '%s\n' "$2" | "${1:+$1/}postgres" --single -F -c exit_on_error=on -c log_min_messages=fatal -D "$data" template1)";
@@ -45,15 +46,15 @@ std::string why_icu_differs(const model::HostNeeds& needs, const std::string& bi
         boost::replace_all_copy(locale, "'", "''"));
   const host::Words command{"sh", "-c", kAskTemporaryServer, "sh", bin_dir, statements};
   const auto said = host::output_of(::geteuid() == 0 ? host::as_service_user(command) : command);
-  if (!said) return "the cluster's text is sorted by ICU, but PostgreSQL cannot use ICU here: " + said.error();
+  if (!said) return "the cluster uses ICU collations, but PostgreSQL cannot use ICU on this host: " + said.error();
   for (const auto& [locale, version] : needs.icu_locales) {
     const std::string prefix = fmt::format("\"<{} ", locale);
     const std::size_t at = said->find(prefix), from = at + prefix.size();
     const std::string here = at == std::string::npos ? "none" : said->substr(from, said->find('>', from) - from);
     if (here != version)
       return fmt::format(
-          "its ICU has version {} of the collation {}, but the cluster's text is sorted by {}, so indexes could miss "
-          "rows here: give it the members' operating system",
+          "its ICU has version {} of the collation {}, but the cluster uses version {}, so index scans could miss rows "
+          "on this host: install the same operating system as on the members",
           here, locale, version);
   }
   return {};
@@ -64,23 +65,23 @@ std::vector<std::string> unmet_needs(const model::HostNeeds& needs, const std::s
   for (const std::string& library : needs.libraries) {
     if (!library_directory.empty() && !has_library(library, needs.library_path, library_directory))
       unmet.push_back(
-          fmt::format("it lacks the library {}: install the package that the members have it from", library));
+          fmt::format("it lacks the library {}: install the package that provides it on the members", library));
   }
   std::string sorted_by;
   for (const auto& [locale, version] : needs.locales) {
     if (!system::has_locale(locale))
-      unmet.push_back(
-          fmt::format("it lacks the locale {}: {}", locale,
-                      host::has_rpm_layout() ? "install its glibc-langpack" : "add it by `dpkg-reconfigure locales`"));
+      unmet.push_back(fmt::format(
+          "it lacks the locale {}: {}", locale,
+          host::has_rpm_layout() ? "install its glibc-langpack" : "add it with `dpkg-reconfigure locales`"));
     if (!version.empty()) sorted_by = version;
   }
   if (!sorted_by.empty() && sorted_by != system::c_library_version())
     unmet.push_back(
-        fmt::format("it has version {} of the C library, but the cluster's text is sorted by {}, so indexes could miss "
-                    "rows here: give it the members' operating system",
+        fmt::format("it has version {} of the C library, but the cluster's collations use version {}, so index scans "
+                    "could miss rows on this host: install the same operating system as on the members",
                     system::c_library_version(), sorted_by));
   if (needs.pgbackrest && host::installed_program("pgbackrest").empty())
-    unmet.emplace_back("it lacks pgBackRest, which the cluster archives with: install the package pgbackrest");
+    unmet.emplace_back("it lacks pgBackRest, which the cluster uses for WAL archiving: install the package pgbackrest");
   return unmet;
 }
 

@@ -1,4 +1,4 @@
-// What this host lacks to run a copy of a cluster. Without this it would only show after the whole copy.
+// Finds what this host lacks to run a standby of a cluster. Otherwise that would show only after the whole base backup.
 #pragma once
 
 #include <string>
@@ -8,10 +8,10 @@
 
 namespace matriarch::setup {
 
-// Each with the step that mends it. `library_directory` is $libdir; empty: libraries are not looked for.
+// Each entry includes its fix. `library_directory` is $libdir; if it is empty, libraries are not checked.
 std::vector<std::string> unmet_needs(const model::HostNeeds& needs, const std::string& library_directory);
 
-// Empty if the programs in `bin_dir` sort by the same version of ICU as the cluster. It asks a temporary server.
+// Empty if the binaries in `bin_dir` use the same ICU collation versions as the cluster. Queries a temporary server.
 std::string why_icu_differs(const model::HostNeeds& needs, const std::string& bin_dir);
 
 }  // namespace matriarch::setup
