@@ -15,15 +15,17 @@ constexpr std::chrono::seconds kPatienceWithMember{15};
 
 void say_what_interrupt_means(const Operation& operation) {
   say_on_interrupt(operations::needs_command(operation)
-                       ? "The operation stands still. `status` names the command that goes on with it.\n"
-                       : "The operation goes on. `operation follow` shows it again, and `operation stop` stops it.\n");
+                       ? "The operation is suspended. `status` shows the command that continues it.\n"
+                       : "The operation continues in the background. Use `operation follow` to watch it, or `operation "
+                         "stop` to stop it.\n");
 }
 
 }  // namespace
 
 void add_attached(Arguments& arguments, bool& attached) {
-  arguments.flag("--attached", attached,
-                 "Drive it from this command instead of an agent: it stands still when the command ends");
+  arguments.flag(
+      "--attached", attached,
+      "Coordinate the operation from this command instead of an agent; it is suspended if the command exits");
 }
 
 Console::Console(Context& context, const std::string& cluster, operations::Lane lane)
@@ -31,12 +33,12 @@ Console::Console(Context& context, const std::string& cluster, operations::Lane 
       cluster_(cluster),
       services_(std::make_shared<client::CommandServices>(context, cluster)),
       requester_(services_, lane, [this](const std::string& line) { say(line); }) {
-  context.read(cluster);  // says so at once if there is no such cluster
+  context.read(cluster);  // fails at once if there is no such cluster
 }
 
 int Console::carry_out(const std::function<int()>& work) {
   tally_.details = {{"operation", nullptr}, {"lines", boost::json::array()}};
-  int code = 0;  // also under the name patronictl
+  int code = 0;  // returned unchanged, even under the name patronictl
   tally_.carry_out(cluster_, [&] { return code = work(); });
   return code;
 }
@@ -51,7 +53,7 @@ std::optional<Operation> Console::find() {
 }
 
 std::optional<Operation> Console::find(const std::string& name) {
-  context_.store(cluster_);  // says so at once if this user cannot write there
+  context_.store(cluster_);  // fails at once if this user cannot write to the store
   auto found = find();
   if (found && found->name() == name && !found->ending.was_seen && !found->is_dry_run) return found;
   require_free_lane();
@@ -109,7 +111,7 @@ bool Console::has_patience(const Operation& operation) {
     stuck_since_ = now;
     say("    waiting: " + operation.stopped);
   }
-  // Only an operation that needs every member waits without a limit. The others give up by themselves.
+  // Only an operation that needs every member waits without a limit. The others time out.
   return now < stuck_since_.value_or(now) + kPatienceWithMember || !operations::machine_of(operation).needs_everybody();
 }
 
@@ -126,22 +128,25 @@ int Console::plan(const Operation& found, const operations::Word& word) {
 
 int Console::go_on(const Operation& found, const OperationOptions& options, const operations::Unwritten& unwritten) {
   using What = operations::Word::What;
-  operations::Word word{options.rollback ? What::kRollback : What::kGoOn, options.finish, options.force,
+  operations::Word word{options.rollback ? What::kRollback : What::kGoOn, options.finish, options.accepts_loss,
                         options.attached, options.without};
   if (context_.is_dry_run() && found.state != State::kEnded) return plan(found, word);
-  if (found.state == State::kEnded) say("It has ended while nobody followed it:");
+  if (found.state == State::kEnded) say("The operation ended while no command was following it:");
   requester_.notes_end = !context_.is_dry_run();
   Operation operation = pass_on(word, unwritten);
   if (options.rollback && operation.rollback.needs_consent) {
+    if (options.force || context_.answers_in_json())
+      throw Failure{in_words(operation.rollback.refusal) +
+                    "\nThe rollback was not started. To roll back and lose these commits, add --accept-loss"};
     say(operation.rollback.refusal);
-    if (!context_.prompt().confirm("Go back to it?")) throw Aborted{};
+    if (!context_.prompt().confirm("Roll back, and lose these commits?")) throw Aborted{};
     word.accepts_loss = true;
     word.without.clear();
     operation = pass_on(word, unwritten);
   }
   if (options.rollback && !operation.rollback.refusal.empty()) throw Failure{in_words(operation.rollback.refusal)};
   const int code = exit_code(operation);
-  if (options.rollback && !operation.goes_back()) throw Failure{"it has ended before it could be taken back"};
+  if (options.rollback && !operation.goes_back()) throw Failure{"the operation ended before it could be rolled back"};
   return operation.goes_back() && !options.rollback ? 1 : code;
 }
 
@@ -156,12 +161,12 @@ int Console::exit_code(const Operation& operation) {
   if (operation.state == State::kStopped) {
     const bool is_elsewhere =
         cluster_ != context_.settings().scope && std::holds_alternative<operations::RollingRestart>(operation.kind);
-    text += fmt::format("\nTo go on: {{matriarch}} {}{}", operations::command_of(operation),
+    text += fmt::format("\nTo continue, run: {{matriarch}} {}{}", operations::command_of(operation),
                         is_elsewhere ? " " + cluster_ : "");
     for (const std::string& name : operation.missing)
       text += fmt::format("\nIf {0} has lost its data, add: --without {0}", name);
   } else {
-    text += "\nThe operation waits for that:";
+    text += "\nThe operation is waiting. Your options:";
     const checks::OperationNote note = checks::read_operation(operations::write_record(operation));
     for (const checks::Step& step : checks::decisions_in(note, note.beat_at.value_or(context_.wall_now())))
       text += "\n  " + checks::advice_from(step, context_.invocation(), cluster_, "").text();
@@ -174,8 +179,8 @@ bool OperationOptions::is_repetition_of(const Operation& found, const std::vecto
     if (rollback || !option.now || *option.now == option.before) continue;
     if (found.state == State::kEnded) return false;
     throw Failure{
-        fmt::format("this {0} has begun {1}, and that cannot be changed. Repeat it as it was, or give "
-                    "`{0} --rollback` and begin again",
+        fmt::format("this {0} was started {1}, which cannot be changed now. Repeat the original command, or run `{0} "
+                    "--rollback` and start again",
                     found.name(),
                     option.before.empty() ? fmt::format("without {}", option.name)
                                           : fmt::format("with {} {}", option.name, option.before))};
@@ -204,7 +209,8 @@ bool set_up_backups(Context& context, Console& console, const std::string& stanz
   operation = console.check(std::move(operation));
   if (operation.state == State::kRunning) {
     if (std::get<operations::BackupRun>(operation.kind).needs_restart && !may_restart &&
-        !context.prompt().confirm("Archiving needs a restart of every member, with one switchover. Go on?"))
+        !context.prompt().confirm(
+            "Enabling WAL archiving requires a restart of every member, with one switchover. Continue?"))
       throw Aborted{};
     operation.unwritten.repository_options = options;
     operation.unwritten.environment = context.environment();

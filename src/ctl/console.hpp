@@ -1,4 +1,4 @@
-// A command's part in a long operation: it has it checked, submits it, and shows how it goes on.
+// The command line's side of an operation: runs its checks, submits it, and shows its progress.
 #pragma once
 
 #include "client/operations/command_services.hpp"
@@ -11,49 +11,54 @@ namespace matriarch::ctl {
 
 using operations::Operation;
 
-// What the commands whose operation can be taken back have in common.
+// The options shared by the commands whose operation can be rolled back.
 struct OperationOptions {
   Words without;
   bool finish = false, rollback = false, force = false, attached = false;
+  bool accepts_loss = false;  // a rollback may lose commits; only upgrade-major has such a rollback
 
   struct Repeated {
     std::string_view name;
     std::optional<std::string> now;
     std::string before;
   };
-  // Throws Failure if an option differs while that operation is under way.
+  // Whether the options are those that the operation was started with. Throws Failure if one differs while the
+  // operation is in progress.
   bool is_repetition_of(const Operation& found, const std::vector<Repeated>& given) const;
 };
 void add_attached(Arguments& arguments, bool& attached);
 
-// Everything throws Failure.
+// Every method may throw Failure.
 class Console {
  public:
   Console(Context& context, const std::string& cluster, operations::Lane lane = operations::Lane::kCluster);
 
-  // Does `work`, and with --json prints its document, with what was said and the operation as it was seen last.
+  // Runs `work`. With --json, prints a document that has the output lines and the last known state of the operation.
   int carry_out(const std::function<int()>& work);
 
-  // Whatever is on record.
+  // The recorded operation, in any state.
   std::optional<Operation> find();
-  // The operation of this name, if it is under way or has ended while nobody followed. Throws if another is under way.
+  // The operation of this name, if it is in progress or has ended while no command followed it. Throws if another
+  // operation is in progress.
   std::optional<Operation> find(const std::string& name);
   void require_free_lane();
 
-  // Runs its checks in this process, without a record. Then it can be submitted, unless it has ended or failed.
+  // Runs the operation's checks in this process, without recording it. The result can be submitted, unless it has ended
+  // or failed.
   Operation check(Operation operation);
-  // Runs all of it in that way. For an operation that changes nothing in the cluster.
+  // Runs the whole operation in this process, without recording it. Only for an operation that changes nothing in the
+  // cluster.
   Operation run_here(Operation operation);
-  // Each follows it until it does not run any more, or has waited for a member for some time.
+  // These follow the operation until it is no longer running, or has waited some time for a member.
   Operation submit(Operation operation);
   Operation pass_on(const operations::Word& word, const operations::Unwritten& unwritten = {});
   Operation follow(bool is_patient);
 
-  // For a dry run: says what the operation would do after that request. Returns the exit code.
+  // For a dry run: prints what the operation would do after the request `word`. Returns the exit code.
   int plan(const Operation& found, const operations::Word& word);
-  // Goes on with an operation that was found, or takes it back, as the options say. Returns the exit code.
+  // Continues an existing operation or rolls it back, as the options say. Returns the exit code.
   int go_on(const Operation& found, const OperationOptions& options, const operations::Unwritten& unwritten = {});
-  // Throws if it has failed, or is stuck.
+  // Throws if the operation has failed or is stuck.
   int exit_code(const Operation& operation);
   void say(const std::string& text);
   boost::json::object& details() { return tally_.details; }
@@ -71,10 +76,10 @@ class Console {
   bool wants_way_back_ = false;
 };
 
-// For --json: the members' answers to what was changed.
+// For --json: records the members' responses to the operation's requests.
 void note_answers(Tally& tally, const Operation& operation);
-// Also for `create`. Without a repository the members have a configuration already. Returns whether anything has
-// changed.
+// Used by `backup setup` and `create`. An empty repository means that the members already have a pgBackRest
+// configuration. Returns whether anything has changed.
 bool set_up_backups(Context& context, Console& console, const std::string& stanza, const std::string& repository,
                     const Words& options, bool may_restart, bool allow_plain_http = false);
 

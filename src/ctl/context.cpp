@@ -36,7 +36,8 @@ void Context::begin(const Command& command) {
 
 void Context::require_root() const {
   if (::geteuid() != 0)
-    throw Failure{fmt::format("run `{}` as root: it writes to /etc/matriarch and controls a service", command())};
+    throw Failure{
+        fmt::format("`{}` must be run as root, because it writes to /etc/matriarch and controls a service", command())};
 }
 
 void Context::answer_in_json(UsageError instead_of_asking) {

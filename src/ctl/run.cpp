@@ -3,6 +3,7 @@
 #include <fmt/ostream.h>
 
 #include "ctl/commands/commands.hpp"
+#include "ctl/commands/examples.hpp"
 #include "ctl/ctl.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/asking/interrupt.hpp"
@@ -61,11 +62,10 @@ Split split(const Words& arguments) {
 }
 
 void print_usage(std::ostream& out, const std::string& program) {
-  fmt::print(out, "Usage: {} [OPTIONS] COMMAND [ARGS]...\n\n  Command-line interface for interacting with a cluster of Matriarch or Patroni.\n\n", program);
+  fmt::print(out, "Usage: {} [OPTIONS] COMMAND [ARGS]...\n\n  Manage a Matriarch or Patroni cluster.\n\n", program);
   print_help(out);
   fmt::print(out,
-             "\nOptions:\n  -c, --config-file TEXT     Configuration file\n  -d, --dcs-url, --dcs TEXT  The DCS connect url\n"
-             "  -k, --insecure             Allow connections to SSL sites without certs\n  --help                     Show this message and exit.\n");
+             "\nOptions:\n  -c, --config-file TEXT     Configuration file\n  -d, --dcs-url, --dcs TEXT  URL of the store (DCS), or of a member's REST API\n  -k, --insecure             Allow TLS connections to members whose certificates cannot be verified\n  --help                     Show this message and exit.\n");
 }
 
 [[noreturn]] void fail_globally(const std::string& program, const std::string& text) {
@@ -80,7 +80,7 @@ void print_usage(std::ostream& out, const std::string& program) {
   for (const auto& command : all_commands()) {
     if (command.family() == family.name) text += fmt::format("  {:<18} {}\n", command.name.substr(family.name.size() + 1), command.summary);
   }
-  throw HelpRequested{text};
+  throw HelpRequested{text + examples_in_help(family.name, program)};
 }
 
 int dispatch(const std::string& program, const Split& split, const World& world, const Streams& streams, const setup::LocalServers& local_servers) {

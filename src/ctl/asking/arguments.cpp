@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <sstream>
 
+#include "ctl/commands/examples.hpp"
 #include "ctl/context.hpp"
 #include "settings/support.hpp"
 
@@ -62,8 +63,8 @@ std::string Arguments::no_such_option(const std::string& name) const {
 }
 
 void Arguments::parse(std::vector<std::string> arguments) {
-  if (context_.row().effect == Effect::kChanges) flag("--dry-run", dry_run_, "Say what would be done, and change nothing");
-  flag("--json", as_json_, fmt::format("Ask nothing, and print JSON: {}", context_.row().result));
+  if (context_.row().effect == Effect::kChanges) flag("--dry-run", dry_run_, "Show what would be done, without changing anything");
+  flag("--json", as_json_, fmt::format("Do not prompt, and print the result as JSON ({})", context_.row().result));
   app_.add_flag("--help", help_wanted_);
   rows_.emplace_back("--help", "Show this message and exit.");
   std::reverse(arguments.begin(), arguments.end());  // CLI11 takes vectors backwards
@@ -84,7 +85,7 @@ void Arguments::parse(std::vector<std::string> arguments) {
   }
   if (help_wanted_) throw help();
   if (dry_run_) context_.only_look();
-  if (as_json_) context_.answer_in_json(wrong("With --json nothing is asked: give the answers as options, and --force"));
+  if (as_json_) context_.answer_in_json(wrong("--json disables prompts: pass the answers as options, and add --force"));
 }
 
 // Within 78 columns, like the tool it stands in for: what does not fit goes below the first argument.
@@ -111,6 +112,7 @@ HelpRequested Arguments::help() const {
   std::string text = fmt::format("{}\n\n  {}\n\nOptions:\n", usage(), summary_);
   for (const auto& [name, words] : rows_) text += fmt::format("  {:<{}}  {}\n", name, width, words);
   if (const std::string others = commands_confused_with(context_.row().name); !others.empty()) text += "\nSee also:\n" + others;
+  text += examples_in_help(context_.row().name, context_.program());
   return {text, positionals_, summary_, rows_};
 }
 

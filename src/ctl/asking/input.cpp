@@ -12,8 +12,8 @@ namespace matriarch::ctl {
 namespace {
 
 Failure input_too_long(std::string_view name, std::size_t most) {
-  return Failure{
-      fmt::format("{} is longer than the {} MiB that this command takes: is it the right file?", name, most >> 20)};
+  return Failure{fmt::format("{} exceeds this command's input limit of {} MiB. Check that it is the right file", name,
+                             most >> 20)};
 }
 
 }  // namespace

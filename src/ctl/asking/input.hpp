@@ -1,4 +1,4 @@
-// What an operator hands to a command, read no further than its limit: the wrong file may be a dump, or a device.
+// Reads a command's input, up to a size limit: a file named by mistake may be a dump or a device.
 #pragma once
 
 #include <istream>
@@ -10,9 +10,9 @@ inline constexpr std::size_t kLongestConfiguration = 1u << 20, kLongestStatement
 
 // Both throw a Failure that names the source and the cause.
 std::string read_input_file(const std::string& path, std::size_t most);
-// "-" is `in`.
+// The path "-" stands for `in`.
 std::string read_input(const std::string& path, std::istream& in, std::size_t most);
-// The same for a file with a password, without a byte order mark and the end of its line.
+// Like `read_input`, but strips a byte order mark and the trailing line break.
 std::string read_password(const std::string& path, std::istream& in);
 
 }  // namespace matriarch::ctl

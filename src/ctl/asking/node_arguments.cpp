@@ -14,27 +14,27 @@
 namespace matriarch::ctl {
 
 void add_node_options(Arguments& arguments, setup::NodeOptions& options) {
-  arguments.option("--name", options.name, "Name of the new member [default: that of this host]")
-      .option("--site", options.site, "The data centre or zone of this host")
+  arguments.option("--name", options.name, "Name of the new member (default: the host name)")
+      .option("--site", options.site, "Data centre or zone of this host")
       .option("--address", options.address,
-              "Where the other hosts reach this one [default: of the interface that leads out]")
-      .option("--port", options.port, "Port of PostgreSQL [default: 5432, or that of the node that is joined]",
+              "Address at which other hosts reach this one (default: the address of the outgoing interface)")
+      .option("--port", options.port, "PostgreSQL port (default: 5432, or the port of the node being joined)",
               "INTEGER")
-      .option("--data-dir", options.data_dir, "Where PostgreSQL keeps its data", "DIRECTORY")
-      .option("--bin-dir", options.bin_dir, "PostgreSQL's programs [default: the newest that are installed]",
-              "DIRECTORY")
-      .option("--memory", options.memory, "On a shared host: how much the derived settings go by [default: all]",
-              "SIZE")
+      .option("--data-dir", options.data_dir, "PostgreSQL data directory", "DIRECTORY")
+      .option("--bin-dir", options.bin_dir,
+              "Directory of the PostgreSQL binaries (default: the newest installed version)", "DIRECTORY")
+      .option("--memory", options.memory,
+              "Memory to size PostgreSQL for, on a shared host (default: all of the host's memory)", "SIZE")
       .option("--tls-name", options.tls_names,
-              "Another name or address for certificates, such as a router's; may be repeated")
+              "Additional host name or address for the certificates, such as a router's; can be repeated")
       .flag("--beside", options.is_beside,
-            "Although this host has a node of another cluster, as for an import from that")
-      .flag("--no-start", options.no_start, "Write the files and start nothing");
+            "Allow this node on a host that already has a node of another cluster, such as the source of an import")
+      .flag("--no-start", options.no_start, "Write the files, but do not start the service");
 }
 
 node_files::Place place_of(const setup::NodeOptions& options, const Arguments& arguments) {
   if (options.site && (options.site->empty() || *options.site != model::on_one_line(*options.site)))
-    arguments.fail("--site wants a name on one line.");
+    arguments.fail("--site must be a non-empty name on one line.");
   const auto valid = [&](const char* option, auto result) {
     if (!result) arguments.fail(fmt::format("Invalid value for '{}': {}", option, result.error()));
     return std::move(*result);
@@ -47,11 +47,11 @@ node_files::Place place_of(const setup::NodeOptions& options, const Arguments& a
   if (options.port) chosen.port = valid("--port", node_files::read_port(*options.port));
   if (options.memory) chosen.memory = valid("--memory", node_files::read_memory(*options.memory));
   if (const auto host = system::measure_capacity(); host && std::cmp_greater(chosen.memory, host->memory))
-    arguments.fail(fmt::format("--memory {} is more than the {} of this host", options.memory.value_or(""),
+    arguments.fail(fmt::format("--memory {} exceeds this host's {} of memory", options.memory.value_or(""),
                                checks::bytes_text(host->memory)));
   if (!host::is_plain_name(chosen.name))
     throw Failure{fmt::format(
-        "'{}' is no name for a member: letters, digits, '.', '-' and '_', at most 63. Choose one with --name",
+        "'{}' is not a valid member name: use at most 63 letters, digits, '.', '-' and '_'. Set the name with --name",
         chosen.name)};
   chosen.address = must(node_files::address_of_this_host(options.address));
   return chosen;

@@ -7,8 +7,8 @@
 namespace matriarch::ctl {
 
 void add_node_options(Arguments& arguments, setup::NodeOptions& options);
-// What the options leave open is taken from this host. Throws UsageError for a wrong option, Failure for what does
-// not fit this host.
+// Options that were not given get their defaults from this host. Throws UsageError for an invalid option, and Failure
+// for a value that does not fit this host.
 node_files::Place place_of(const setup::NodeOptions& options, const Arguments& arguments);
 
 }  // namespace matriarch::ctl

@@ -21,7 +21,7 @@ std::string Prompt::line() const {
   std::string text;
   constexpr std::size_t kLongestAnswer = 64 << 10;
   for (char c = 0; streams_.in.get(c) && c != '\n'; text += c) {
-    if (text.size() == kLongestAnswer) throw Failure{"a line of standard input is longer than 64 KiB: is it the right file?"};
+    if (text.size() == kLongestAnswer) throw Failure{"a line of standard input exceeds 64 KiB. Check that it is the right file"};
   }
   if (!streams_.in && text.empty()) throw Aborted{};
   if (text.ends_with('\r')) text.pop_back();

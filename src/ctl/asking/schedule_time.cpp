@@ -91,7 +91,7 @@ Date date_in_numbers(std::string_view word) {
     if (!parts) continue;
     const auto [first, month, last] = *parts;
     const bool year_first = first > 31;
-    if (separator != '.' && !year_first) return std::unexpected(std::string("is the day or the month first? Write it as YYYY-MM-DD"));
+    if (separator != '.' && !year_first) return std::unexpected(std::string("the order of day and month is ambiguous; write the date as YYYY-MM-DD"));
     if ((year_first ? first : last) < 100) return std::unexpected(std::string("write the year with four digits"));
     const auto date = month < 1 || month > 12 ? std::nullopt : date_of(year_first ? first : last, static_cast<unsigned>(month), year_first ? last : first);
     if (!date) return std::unexpected(std::string("no such date"));
@@ -139,8 +139,8 @@ class TimeWords {
         is_new = put(clock_, *clock);
         if (has_suffix) ++i;
       } else if (const auto value = number(word.ends_with('.') ? word.substr(0, word.size() - 1) : word)) is_new = *value > 31 ? put(year_, *value) : put(day_, *value);
-      else return std::unexpected(fmt::format("\"{}\" is not understood{}", word, clock_ || date_ ? "; write a zone as an offset, as in +02:00" : ""));
-      if (!is_new) return std::unexpected(fmt::format("\"{}\" says for a second time what was said before", word));
+      else return std::unexpected(fmt::format("\"{}\" is not recognized{}", word, clock_ || date_ ? "; write the time zone as an offset, such as +02:00" : ""));
+      if (!is_new) return std::unexpected(fmt::format("\"{}\" repeats a part of the date or time that was already given", word));
     }
     return {};
   }
@@ -148,7 +148,7 @@ class TimeWords {
   // `today`: where the time is meant.
   Date date(std::chrono::local_days today) const {
     if (month_ || day_ || year_) {
-      if (!month_ || !day_ || !year_ || date_ || days_ahead_) return std::unexpected(std::string("a date has a day, a month and a year"));
+      if (!month_ || !day_ || !year_ || date_ || days_ahead_) return std::unexpected(std::string("a date needs a day, a month and a year"));
       const auto date = date_of(*year_, *month_, *day_);
       if (!date) return std::unexpected(std::string("no such date"));
       return checked(*date);
@@ -169,7 +169,7 @@ class TimeWords {
     return true;
   }
   Date checked(std::chrono::local_days date) const {
-    if (weekday_ && std::chrono::weekday{date} != *weekday_) return std::unexpected(std::string("that date is another day of the week"));
+    if (weekday_ && std::chrono::weekday{date} != *weekday_) return std::unexpected(std::string("the day of the week does not match the date"));
     return date;
   }
 
@@ -183,8 +183,8 @@ class TimeWords {
 
 std::expected<WrittenTime, std::string> at_local(LocalTime local) {
   const auto moments = to_moments(local);
-  if (moments.empty()) return std::unexpected(std::string("the local clocks skip this time; give an offset, as in +02:00"));
-  if (moments.size() > 1) return std::unexpected(std::string("the local clocks show this time twice; give an offset, as in +02:00"));
+  if (moments.empty()) return std::unexpected(std::string("this time does not exist in the local time zone; add an offset, such as +02:00"));
+  if (moments.size() > 1) return std::unexpected(std::string("this time occurs twice in the local time zone; add an offset, such as +02:00"));
   return WrittenTime{moments.front(), offset_at(moments.front())};
 }
 
@@ -219,7 +219,7 @@ Parsed parse_in_words(std::string_view text, model::WallTime now) {
   const auto today = std::chrono::floor<std::chrono::days>(there);
   const auto date = words.date(today);
   if (!date) return std::unexpected(date.error());
-  if (!*date && !words.clock()) return std::unexpected(std::string("it names no time"));
+  if (!*date && !words.clock()) return std::unexpected(std::string("it contains no date or time"));
   const LocalTime meant = LocalTime{date->value_or(today)} + words.clock().value_or(microseconds{0});
   if (words.offset()) return WrittenTime{model::WallTime{meant.time_since_epoch() - *words.offset()}, *words.offset()};
   const auto local = at_local(meant);
@@ -248,7 +248,7 @@ Parsed parse_schedule(std::string_view text, model::WallTime now) {
   if (text.empty() || text == "now") return std::nullopt;
   if (text.size() > kLongest) return std::unexpected(std::string("it is too long"));
   if (const auto time = relative_or_epoch(text, now)) return *time;
-  if (text.starts_with('+')) return std::unexpected(std::string("write a time from now as in +45s, +10m, +1h30m or +2d, and a zone after its time"));
+  if (text.starts_with('+')) return std::unexpected(std::string("write a relative time as +45s, +10m, +1h30m or +2d; a time zone offset goes after the time"));
   text = without_local_zone(text);
   if (const auto iso = model::parse_written_time(text)) {
     if (iso->offset) return *iso;

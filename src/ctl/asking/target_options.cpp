@@ -18,7 +18,7 @@ std::string as_typed(std::string text) {
   return boost::trim_copy(text);
 }
 
-// What --scheduled reads, and its forms for the past: "-1h", "yesterday 14:00".
+// Accepts the formats of --scheduled, and their counterparts for the past: "-1h", "yesterday 14:00".
 model::Result<model::WallTime> read_time(const std::string& text, model::WallTime now) {
   const auto read = [](const std::string& written, model::WallTime then) {
     return parse_schedule(written, then).transform([&](const auto& time) { return time ? time->at : then; });
@@ -38,23 +38,24 @@ bool is_meant_as_time(const std::string& text) {
 
 RecoveryTarget restore_point(const std::string& name, const Arguments& arguments) {
   if (name.empty() || name.size() > 63)
-    arguments.fail(fmt::format("'{}' is no name of a restore point, which has 1 to 63 bytes", name));
+    arguments.fail(fmt::format("'{}' is not a valid restore point name: it must be 1 to 63 bytes long", name));
   return {"name", name};
 }
 
 RecoveryTarget read_end(const std::string& written, model::WallTime now, const Arguments& arguments) {
   const std::string text = as_typed(written);
-  if (text.empty()) arguments.fail("--to is empty");
+  if (text.empty()) arguments.fail("--to must not be empty");
   if (const auto lsn = model::parse_lsn(text)) return {"lsn", model::format_lsn(*lsn)};
   const auto time = read_time(text, now);
   if (time && *time > now)
     arguments.fail(
-        fmt::format("'{}' is in the future: it is read as {}", text, model::format_timestamp(*time, {}, ' ')));
+        fmt::format("'{}' is in the future (interpreted as {})", text, model::format_timestamp(*time, {}, ' ')));
   if (time) return {"time", model::format_timestamp(*time, {}, ' ')};
   if (is_meant_as_time(text))
-    arguments.fail(fmt::format(
-        "'{}' is no time as in '2030-05-29 14:32:00+02' or -1h30m: {}. For a restore point of that name, use --to-name",
-        text, time.error()));
+    arguments.fail(
+        fmt::format("'{}' is not a valid time: {}. Use a form such as '2030-05-29 14:32:00+02' or -1h30m. If it is the "
+                    "name of a restore point, use --to-name",
+                    text, time.error()));
   return restore_point(written, arguments);
 }
 
@@ -62,17 +63,18 @@ RecoveryTarget read_end(const std::string& written, model::WallTime now, const A
 
 void TargetOptions::add_to(Arguments& arguments) {
   arguments
-      .option("--to", to, "A time ('2030-05-29 14:32+02', '14:32', -1h), an LSN, or the name of a restore point",
+      .option("--to", to, "Recovery target: a time ('2030-05-29 14:32+02', '14:32', -1h), an LSN, or a restore point",
               "TARGET")
-      .option("--to-name", name, "The name of a restore point, whatever it looks like", "NAME")
-      .option("--timeline", timeline, "Follow this timeline (default: the one that the cluster was on at the target)",
+      .option("--to-name", name, "Recovery target: a restore point, even if its name looks like a time or an LSN",
+              "NAME")
+      .option("--timeline", timeline, "Timeline to recover along (default: the cluster's timeline at the target)",
               "NUMBER")
-      .option("--backup", backup, "Begin with this backup (default: the newest sound one before the target)", "LABEL");
+      .option("--backup", backup, "Backup to restore (default: the newest usable backup before the target)", "LABEL");
 }
 
 RecoveryTarget TargetOptions::read(model::WallTime now, const Arguments& arguments) const {
-  if (to && name) arguments.fail("--to does not go with --to-name");
-  if (to_end && (to || name)) arguments.fail("--to-end does not go with another target");
+  if (to && name) arguments.fail("--to cannot be used with --to-name");
+  if (to_end && (to || name)) arguments.fail("--to-end cannot be used with --to or --to-name");
   RecoveryTarget target = to     ? read_end(*to, now, arguments)
                           : name ? restore_point(*name, arguments)
                                  : RecoveryTarget();
@@ -80,7 +82,7 @@ RecoveryTarget TargetOptions::read(model::WallTime now, const Arguments& argumen
   if (!timeline) return target;
   const auto number = model::parse_integer(*timeline);
   if (number < 1 || number > UINT32_MAX)
-    arguments.fail(fmt::format("--timeline wants a number, as `backup list` shows it, and not '{}'", *timeline));
+    arguments.fail(fmt::format("--timeline must be a timeline number, as shown by `backup list`, not '{}'", *timeline));
   target.on_timeline = static_cast<std::uint32_t>(*number);
   return target;
 }

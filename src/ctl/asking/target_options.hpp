@@ -1,4 +1,4 @@
-// Where a recovery is to lead, as the operator writes it.
+// The recovery target, as given on the command line.
 #pragma once
 
 #include "ctl/asking/arguments.hpp"

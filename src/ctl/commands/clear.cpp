@@ -1,4 +1,4 @@
-// clear: an operator has dealt with harm that is on record.
+// clear: acknowledges persistent alerts.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -17,7 +17,7 @@ void list_harms(Context& context, Tally& tally, const std::string& cluster_name)
     fmt::print(context.out(), "{}\n", harm.key());
     keys.emplace_back(harm.key());
   }
-  if (keys.empty()) fmt::print(context.out(), "Nothing is on record.\n");
+  if (keys.empty()) fmt::print(context.out(), "There are no persistent alerts.\n");
   tally.details["on_record"] = std::move(keys);
 }
 
@@ -26,16 +26,17 @@ void clear_harms(Context& context, Tally& tally, const std::string& cluster_name
   for (int attempt = 1;; ++attempt) {
     model::Ledger record = context.read(cluster_name)->harms;
     for (const std::string& key : keys) {
-      // After a write whose answer was lost, it may be gone already.
+      // On a retry the alert may already be gone, if the earlier write succeeded and only its response was lost.
       if (!model::clear_harm(record.document, key) && attempt == 1)
-        throw Failure{fmt::format("{} is not on record. `{} clear` lists what is", key, context.invocation())};
+        throw Failure{fmt::format("there is no persistent alert {}. To list the alerts, run `{} clear`", key,
+                                  context.invocation())};
     }
     if (tally.only_says("PUT", std::string(store::layout::kHarms))) return;
     const auto written = context.wait(
         context.store(cluster_name).write_ledger(model::Ledger::Kind::kHarms, record, context.store_timeout()));
     if (written) break;
     if (written.error().failure == ports::StoreFailure::kRejected || attempt == kMostWrites)
-      throw Failure{fmt::format("the record could not be written: {}", written.error().what)};
+      throw Failure{fmt::format("could not update the persistent alerts in the store: {}", written.error().what)};
   }
   tally.details["cleared"] = boost::json::value_from(keys);
   fmt::print(context.out(), "Cleared: {}.\n", fmt::join(keys, ", "));
@@ -47,12 +48,13 @@ int run_clear(Context& context, Words words) {
   Words keys;
   std::optional<std::string> cluster_option;
   Tally tally(context);
-  Arguments arguments(context, "[FINDING]...",
-                      "End findings of harm that you have dealt with, as `status` names them. Without any, list them");
-  arguments.option("--cluster", cluster_option, "The cluster, when it is not the configured one").rest(keys);
+  Arguments arguments(
+      context, "[FINDING]...",
+      "Acknowledge persistent alerts, by the names that `status` shows. Without an argument, list them");
+  arguments.option("--cluster", cluster_option, "Cluster name (default: the configured cluster)").rest(keys);
   arguments.parse(std::move(words));
   const std::string cluster_name = context.cluster_name(cluster_option);
-  if (!keys.empty()) context.store(cluster_name);  // a member's API will not do
+  if (!keys.empty()) context.store(cluster_name);  // needs the store itself, not a member's API
   return tally.carry_out(cluster_name, [&] {
     if (keys.empty())
       list_harms(context, tally, cluster_name);

@@ -114,7 +114,7 @@ int edit_config(Context& context, Tally& tally, const std::string& cluster_name,
 
 int run_show_config(Context& context, Words words) {
   Words names;
-  Arguments arguments(context, "[CLUSTER_NAME]", "Show cluster configuration");
+  Arguments arguments(context, "[CLUSTER_NAME]", "Show the dynamic configuration");
   arguments.rest(names).parse(std::move(words));
   context.allow_unknown_cluster();
   context.ask_for_secrets();
@@ -128,16 +128,16 @@ int run_edit_config(Context& context, Words words) {
   EditOptions options;
   Words names;
   Tally tally(context);
-  Arguments arguments(context, "[CLUSTER_NAME]", "Edit cluster configuration");
-  arguments.flag("-q,--quiet", options.quiet, "Do not show changes")
-      .option("-s,--set", options.set, "Set specific configuration value. Can be specified multiple times", "CONFIG=VALUE")
-      .option("-p,--pg", options.pg, "Set specific PostgreSQL parameter value. Shorthand for -s postgresql.parameters. Can be specified multiple times", "PARAMETER=VALUE")
-      .option("--apply", options.apply, "Apply configuration from file. Use - for stdin.", "FILENAME")
-      .option("--replace", options.replace, "Apply configuration from file, replacing existing configuration. Use - for stdin.", "FILENAME")
-      .flag("--force", options.force, "Do not ask for confirmation at any point")
+  Arguments arguments(context, "[CLUSTER_NAME]", "Edit the dynamic configuration");
+  arguments.flag("-q,--quiet", options.quiet, "Do not show the changes")
+      .option("-s,--set", options.set, "Set a configuration value; can be repeated", "CONFIG=VALUE")
+      .option("-p,--pg", options.pg, "Set a PostgreSQL parameter, short for -s postgresql.parameters.PARAMETER=VALUE; can be repeated", "PARAMETER=VALUE")
+      .option("--apply", options.apply, "Merge this file into the configuration; - reads standard input", "FILENAME")
+      .option("--replace", options.replace, "Replace the whole configuration with this file; - reads standard input", "FILENAME")
+      .flag("--force", options.force, "Do not ask for confirmation")
       .rest(names);
   arguments.parse(std::move(words));
-  if (tally.as_json() && options.interactive()) arguments.fail("With --json no editor is opened: name the change with --set, --pg, --apply or --replace");
+  if (tally.as_json() && options.interactive()) arguments.fail("--json cannot open an editor: specify the change with --set, --pg, --apply or --replace");
   const auto cluster_name = context.cluster_in(names);
   return tally.carry_out(cluster_name, [&] { return edit_config(context, tally, cluster_name, options); });
 }

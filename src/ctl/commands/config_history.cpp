@@ -33,12 +33,12 @@ namespace json = boost::json;
 // ---- the versions, put together from what each member saw -----------------------------------------------------------
 
 struct ConfigVersion {
-  std::string number;  // the store's revision, so that it means the same on every host and on every day
+  std::string number;  // the store's revision, which is the same on every host and never changes
   model::WallTime at;  // when a member first saw it
   std::string by;      // empty: not known
   json::object document;
   std::set<std::string> secrets_changed;  // keys whose change the masks hide
-  std::set<std::string> members;          // who saw it
+  std::set<std::string> members;          // the members that saw this version
 };
 using ConfigVersions = std::vector<ConfigVersion>;
 
@@ -68,8 +68,8 @@ ConfigVersions versions_on_disk(Context& context, const client::HistorySources& 
                        context.settings().name.text);
 }
 
-// Makes one list of what several members saw. A member that was away sees a version late, and perhaps under another
-// number: a write that changes nothing moves the revision, and in Kubernetes so does each failover.
+// Merges the histories of several members. A member that was down sees a version late, and perhaps under another
+// number: a write that changes nothing still advances the revision, and in Kubernetes so does each failover.
 ConfigVersions merge_versions(ConfigVersions seen) {
   std::ranges::stable_sort(seen, {}, &ConfigVersion::at);
   ConfigVersions merged;
@@ -88,7 +88,7 @@ ConfigVersions merge_versions(ConfigVersions seen) {
   return merged;
 }
 
-// Oldest first, secrets masked. Throws Failure when nobody has any.
+// Oldest first, with secrets masked. Throws Failure if no member has a history.
 ConfigVersions fetch_versions(Context& context, const client::HistorySources& sources) {
   std::vector<Call> calls;
   calls.reserve(sources.cluster.members.size());
@@ -98,10 +98,11 @@ ConfigVersions fetch_versions(Context& context, const client::HistorySources& so
   auto seen = versions_on_disk(context, sources, settings::Secrets::kMasked);
   auto answer = answers.begin();
   for (const auto& [name, member] : sources.cluster.members) {
-    if (!*answer) fmt::print(context.streams().err, "Warning: {} does not answer: {}\n", name, describe(*answer));
+    if (!*answer) fmt::print(context.streams().err, "Warning: {} does not respond: {}\n", name, describe(*answer));
     std::ranges::move(versions_told(*answer++, name.text), std::back_inserter(seen));
   }
-  if (seen.empty()) throw Failure{"no member tells a history of the configuration. Patroni keeps none"};
+  if (seen.empty())
+    throw Failure{"no member returned a configuration history. Members that run Patroni do not keep one"};
   return merge_versions(std::move(seen));
 }
 
@@ -116,7 +117,7 @@ json::object whole_document(Context& context, const client::HistorySources& sour
     return found;
   };
   if (auto found = find_in(versions_on_disk(context, sources, settings::Secrets::kShown))) return std::move(*found);
-  std::string why = "no member has it any more";
+  std::string why = "no member still has it";
   for (const auto& [name, member] : sources.cluster.members) {
     if (!version.members.contains(name.text)) continue;
     const auto answer =
@@ -124,7 +125,7 @@ json::object whole_document(Context& context, const client::HistorySources& sour
     if (auto found = find_in(versions_told(answer, name.text))) return std::move(*found);
     if (!answer || answer->status != 200) why = fmt::format("{}: {}", name, describe(answer));
   }
-  throw Failure{fmt::format("cannot get version {}: {}", version.number, why)};
+  throw Failure{fmt::format("cannot retrieve version {}: {}", version.number, why)};
 }
 
 // ---- the commands ---------------------------------------------------------------------------------------------------
@@ -133,7 +134,7 @@ bool is_version_number(const std::string& word) {
   return word.find_first_not_of("0123456789") == std::string::npos;
 }
 
-// Takes the cluster's name from the front, if it is there. At most `most` versions follow.
+// Removes the cluster's name from the front of `words`, if it is there. At most `most` version numbers may follow.
 std::string cluster_before_versions(const Context& context, const Arguments& arguments, Words& words,
                                     std::size_t most) {
   std::optional<std::string> name;
@@ -145,12 +146,13 @@ std::string cluster_before_versions(const Context& context, const Arguments& arg
   return context.cluster_name(name);
 }
 
-// The newest version with that number: a store that was made anew uses the same numbers again.
+// The newest version with that number: a store that was recreated reuses revision numbers.
 std::size_t find_version(const Context& context, const ConfigVersions& versions, const std::string& number) {
   for (std::size_t i = versions.size(); i-- > 0;) {
     if (versions[i].number == number) return i;
   }
-  throw Failure{fmt::format("there is no version {}: `{} config history` lists them", number, context.invocation())};
+  throw Failure{fmt::format("there is no version {}. To list the versions, run `{} config history`", number,
+                            context.invocation())};
 }
 
 // The newest version whose settings differ from the present ones. A pause or a maintenance does not count as a
@@ -161,7 +163,7 @@ std::size_t before_last_change(const ConfigVersions& versions, const model::Clus
     const bool secrets_differ = i + 1 < versions.size() && !versions[i + 1].secrets_changed.empty();
     if (secrets_differ || settings::with_state_of(present, versions[i].document) != present) return i;
   }
-  throw Failure{"the history has no version with other settings than the present ones"};
+  throw Failure{"the history has no version that differs from the current settings"};
 }
 
 json::object changes_between(const ConfigVersions& versions, std::size_t from, std::size_t to) {
@@ -179,7 +181,8 @@ void print_masked_diff(Context& context, const json::object& before, const json:
   const json::object visible = settings::what_changed(before, after);
   for (const auto& change : changes) {
     if (!visible.contains(change.key()))
-      fmt::print(context.out(), "{} changes too, but may hold a secret\n", std::string_view(change.key()));
+      fmt::print(context.out(), "{} also changes, but is not shown because it may contain a secret\n",
+                 std::string_view(change.key()));
   }
   if (changes.empty()) context.out() << "Not changed\n";
 }
@@ -193,16 +196,15 @@ int roll_back(Context& context, Tally& tally, const std::string& cluster_name, c
                                                  : find_version(context, versions, numbers[0])];
   const auto key = sources.cluster.config.value_or(model::ConfigKey());
   const json::object old = whole_document(context, sources, version);
-  // If the store's document cannot be read, the members still go by the last version, so its pause and maintenance are
-  // kept.
+  // If the store's document is invalid, the members still use the last valid version, so the pause and maintenance
+  // settings are taken from that version.
   const json::object wanted =
       settings::with_state_of(key.valid ? key.document : whole_document(context, sources, versions.back()), old);
   const json::object before = model::with_masks(key.document), after = model::with_masks(wanted);
   tally.details = {{"changed", wanted != key.document}, {"before", before}, {"after", after}};
-  fmt::print(context.out(), "Back to version {} of {}\n", version.number,
+  fmt::print(context.out(), "Rolling back to version {} of {}\n", version.number,
              model::format_timestamp(std::chrono::floor<std::chrono::seconds>(version.at)));
-  if (wanted != old)
-    context.out() << "Pause, maintenance, and whether this is a standby cluster stay as they are now\n";
+  if (wanted != old) context.out() << "The pause, maintenance and standby cluster settings keep their current values\n";
   print_masked_diff(context, before, after, settings::what_changed(key.document, wanted));
   if (wanted == key.document) return 0;
   client::review_change(context, tally, cluster_name, sources.cluster, wanted);
@@ -219,20 +221,20 @@ settings::Layers layers_here(Context& context, const std::string& cluster_name) 
   layers.neighbours = model::neighbours_in(sources.cluster);
   if (sources.cluster.config) layers.dynamic = sources.cluster.config->document;
   if (!sources.store_error.empty()) {
-    fmt::print(context.streams().err, "Warning: {}: going by the last version that a member saw\n",
-               sources.store_error);
+    fmt::print(context.streams().err, "Warning: {}. Using the last version that a member saw\n", sources.store_error);
     layers.dynamic = fetch_versions(context, sources).back().document;
   }
   const std::string& data_dir = context.settings().postgresql.data_dir;
   if (cluster_name != context.settings().scope || data_dir.empty()) {
-    context.streams().err
-        << "Warning: a node's own file may override this. To see that, run it on the node as root or postgres\n";
+    context.streams().err << "Warning: a node's configuration file may override these values. To include it, run this "
+                             "command on the node as root or postgres\n";
     return layers;
   }
   layers.local = context.local_configuration();
   const auto altered = system::read_file(data_dir + "/postgresql.auto.conf", 1U << 20);
   if (!altered)
-    fmt::print(context.streams().err, "Warning: ALTER SYSTEM may override this: {}\n", altered.error().message());
+    fmt::print(context.streams().err, "Warning: values set with ALTER SYSTEM are not shown: {}\n",
+               altered.error().message());
   layers.auto_conf = altered.value_or("");
   const model::PostgresSettings& own = context.settings().postgresql;
   layers.conf = system::read_file(own.configuration_file(), 1U << 20).value_or("");
@@ -247,7 +249,7 @@ settings::Layers layers_here(Context& context, const std::string& cluster_name) 
 
 int run_config_history(Context& context, Words words) {
   Words names;
-  Arguments arguments(context, "[CLUSTER_NAME]", "Who changed the dynamic configuration, when, and how");
+  Arguments arguments(context, "[CLUSTER_NAME]", "Show who changed the dynamic configuration, when, and how");
   arguments.rest(names).parse(std::move(words));
   const auto cluster_name = cluster_before_versions(context, arguments, names, 0);
   const auto versions = fetch_versions(context, client::find_history(context, cluster_name));
@@ -265,7 +267,7 @@ int run_config_history(Context& context, Words words) {
                     {"by", or_null(version.by)},
                     {"changes", changes}});
     Words lines;
-    if (i == 0) lines.emplace_back("(the oldest that is kept)");
+    if (i == 0) lines.emplace_back("(oldest retained version)");
     for (const auto& change : changes)
       lines.push_back(fmt::format("{}: {}", model::on_one_line(change.key()), cell_text(change.value())));
     table.rows.push_back({or_null(version.number),
@@ -285,7 +287,8 @@ int run_config_history(Context& context, Words words) {
 int run_config_diff(Context& context, Words words) {
   Words numbers;
   Arguments arguments(context, "[CLUSTER_NAME] [FROM [TO]]",
-                      "Compare two versions. Without TO: the newest. Without FROM: the one before the last change");
+                      "Compare two versions of the dynamic configuration. FROM defaults to the version before the last "
+                      "change, and TO to the newest");
   arguments.rest(numbers).parse(std::move(words));
   const auto cluster_name = cluster_before_versions(context, arguments, numbers, 2);
   const auto versions = fetch_versions(context, client::find_history(context, cluster_name));
@@ -306,7 +309,8 @@ int run_config_rollback(Context& context, Words words) {
   Words numbers;
   bool force = false;
   Tally tally(context);
-  Arguments arguments(context, "[CLUSTER_NAME] [VERSION]", "Go back to a version. Without one: undo the last change");
+  Arguments arguments(context, "[CLUSTER_NAME] [VERSION]",
+                      "Restore an earlier version of the dynamic configuration. Without VERSION, undo the last change");
   arguments.flag("--force", force, "Do not ask for confirmation").rest(numbers);
   arguments.parse(std::move(words));
   const auto cluster_name = cluster_before_versions(context, arguments, numbers, 1);
@@ -316,9 +320,9 @@ int run_config_rollback(Context& context, Words words) {
 int run_config_explain(Context& context, Words words) {
   Words names;
   bool strict = false;
-  Arguments arguments(
-      context, "[CLUSTER_NAME] [KEY]",
-      "A setting's value on this node, where it comes from, and what a change needs. Without KEY: all that are set");
+  Arguments arguments(context, "[CLUSTER_NAME] [KEY]",
+                      "Show a setting's value on this node, its source, and how a change takes effect. Without KEY, "
+                      "show all keys that are set");
   arguments.flag("--strict", strict, "Fail if the configuration has unknown keys").rest(names).parse(std::move(words));
   arguments.allow_at_most(2, names);
   const bool names_cluster = names.size() == 2 || (names.size() == 1 && names[0] == context.settings().scope);

@@ -1,4 +1,4 @@
-// doctor runs the whole table of checks, as before a cluster goes into production. checks prints that table.
+// doctor runs all checks, for example before a cluster goes into production. checks lists them.
 #include <fmt/format.h>
 
 #include "checks/describe.hpp"
@@ -20,7 +20,8 @@ namespace {
 constexpr std::chrono::seconds kPatienceWithExamination{20};
 
 std::string why_not_examined(const CallResult& answer) {
-  if (answer && answer->status == 401) return "wants the API's login: run doctor as root or postgres on a node";
+  if (answer && answer->status == 401)
+    return "requires REST API credentials: run doctor on a node, as root or postgres";
   return "could not be examined: " + describe(answer);
 }
 
@@ -56,8 +57,8 @@ Judgement examine_members(Context& context, Facts& facts) {
   return judge(facts, context.program_in_advice(), checks::Depth::kDoctor);
 }
 
-// For a node that has not started yet. It replaces the members in `facts` by this host alone, and leaves out the checks
-// that need a running cluster. An embedded store starts with its node, so its silence is no finding.
+// For a node that has not started yet. Replaces the members in `facts` by this host alone, and skips the checks that
+// need a running cluster. An embedded store starts with its node, so it is not reported as unreachable.
 Judgement examine_this_host(Context& context, Facts& facts, const std::string& file) {
   MemberFacts own{.name = context.settings().name.text};
   own.live.there = own.live.is_matriarch = true;
@@ -85,7 +86,7 @@ std::string passed_text(const Judgement& judgement) {
     else
       ++of_status;
   }
-  const std::string rest = fmt::format("{} of the checks of status (--json names them)", of_status);
+  const std::string rest = fmt::format("{} checks that status also runs (--json lists them)", of_status);
   if (of_status > 0) subjects.emplace_back(rest);
   return subjects.empty() ? "" : fmt::format("  passed   {}\n", fmt::join(subjects, "\n           "));
 }
@@ -117,9 +118,9 @@ int run_doctor(Context& context, Words words) {
   std::optional<std::string> cluster_option;
   Arguments arguments(
       context, "[FILE]",
-      "The checks of status, and slower ones of every host. With the FILE of a node that does not run: of this host.\n"
-      "  Exit code: 0 fine, 1 attention, 2 bad, 3 unknown");
-  arguments.option("--cluster", cluster_option, "The cluster, when it is not the configured one").rest(files);
+      "Run the checks of `status`, plus slower checks on every host. With the configuration FILE of a stopped node, "
+      "check only this host.\n  Exit code: 0 healthy, 1 needs attention, 2 critical, 3 unknown");
+  arguments.option("--cluster", cluster_option, "Cluster name (default: the configured cluster)").rest(files);
   arguments.parse(std::move(words));
   arguments.allow_at_most(1, files);
   if (files.empty())
@@ -153,19 +154,20 @@ int run_doctor(Context& context, Words words) {
   }
   if (is_before_start)
     report.replace(0, report.find('\n'),
-                   fmt::format("{}  {:<7}  this host alone: Matriarch does not run as {}", facts.cluster_name,
-                               to_text(judgement.verdict), name));
+                   fmt::format("{}  {:<7}  only this host was checked, because {} is not running Matriarch",
+                               facts.cluster_name, to_text(judgement.verdict), name));
   print_report(context.out(), report, judgement.verdict, screen_of(context.streams(), context.environment()));
   return exit_code(judgement.verdict);
 }
 
 int run_checks(Context& context, Words words) {
-  Arguments arguments(context, "", "The checks that status and doctor make, as Markdown");
+  Arguments arguments(context, "", "List the checks that `status` and `doctor` run, as Markdown");
   bool of_promises = false;
-  arguments.flag("--promises", of_promises, "The promises that rest on them, and what is never promised");
+  arguments.flag("--promises", of_promises,
+                 "List the guarantees that depend on the checks, and what is not guaranteed");
   arguments.parse(std::move(words));
   if (of_promises && context.answers_in_json())
-    arguments.fail("--promises does not go with --json: each check names its promises");
+    arguments.fail("--promises cannot be used with --json, whose output already lists the guarantees of each check");
   if (!context.answers_in_json()) {
     context.out() << (of_promises ? checks::promises_as_markdown() : checks::checks_as_markdown());
     return 0;

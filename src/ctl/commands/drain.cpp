@@ -1,4 +1,4 @@
-// drain: this host waits for its turn, and hands over what it does for the cluster, so that it may go down.
+// drain: waits for this host's turn and moves its roles to other members, so that the host can be shut down.
 
 #include "client/drain.hpp"
 #include "client/successor.hpp"
@@ -16,19 +16,20 @@ int run_drain(Context& context, Words words) {
   std::optional<std::string> timeout, warm_timeout;
   AnnouncedMaintenance announced;
   Tally tally(context);
-  Arguments arguments(context, "",
-                      "Wait until this host may go down, and hand over what it does for the cluster "
-                      "(/usr/share/doc/matriarch/os-patching.md). Exit code: 0 it may, 1 refused, 4 not in time");
-  arguments.option("--timeout", timeout, "How long to wait for the others (default 1h)", "DURATION")
+  Arguments arguments(
+      context, "",
+      "Wait until this host can safely be shut down, and move its roles to other members "
+      "(/usr/share/doc/matriarch/os-patching.md).\n  Exit code: 0 ready for shutdown, 1 refused, 4 timed out");
+  arguments.option("--timeout", timeout, "How long to wait for the other members (default: 1h)", "DURATION")
       .option("--warm-timeout", warm_timeout,
-              "How long the next primary may warm its cache first (default 5m; 0 skips that)", "DURATION")
-      .flag("--end", ends, "Take part again without a reboot");
+              "How long the next primary may warm its cache first; 0 skips warming (default: 5m)", "DURATION")
+      .flag("--end", ends, "Return this host to service without a reboot");
   announced.add_to(arguments);
   arguments.parse(std::move(words));
   if (ends && (timeout || announced.duration || announced.reason))
-    arguments.fail("Option '--end' takes no time and no reason.");
+    arguments.fail("--end cannot be used with --timeout, --for or --reason.");
   if (context.asks_member() || context.settings().name.empty())
-    throw Failure{"run this on the node that is to go down, as root or postgres"};
+    throw Failure{"run this command on the node that you want to drain, as root or postgres"};
   if (!announced.duration) announced.duration = "1h";
   if (!announced.reason) announced.reason = "drained for a reboot";
   const auto note = [&] {
@@ -37,7 +38,7 @@ int run_drain(Context& context, Words words) {
         model::format_timestamp(std::chrono::floor<std::chrono::seconds>(context.wall_now() - system::boot_time()));
     return made;
   };
-  note();  // a wrong option is refused before the wait
+  note();  // rejects an invalid option before the wait
   const std::string cluster = context.cluster_name(std::nullopt);
   const auto patience = duration_of(arguments, "--timeout", timeout, std::chrono::hours(1));
   const auto warm_within = duration_of(arguments, "--warm-timeout", warm_timeout, client::kWarmWithin);

@@ -1,4 +1,4 @@
-// dsn: a connection string on stdout, and on stderr what its driver needs beside it.
+// dsn: prints a connection string on stdout, and on stderr what else the driver needs.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -25,7 +25,7 @@ struct DsnRequest {
   bool names_all = false;
   std::optional<routers::SqlClient> client;  // none: only the addresses, as patronictl prints them
 
-  // Roles change, and a string with all members in it stays true.
+  // Whether the string lists all members, so that it stays valid when their roles change.
   bool finds_by_itself() const { return (names_all || client) && !member; }
   routers::WantedServer wanted() const {
     if (member || role == client::RoleFilter::kAny) return routers::WantedServer::kAny;
@@ -36,11 +36,11 @@ struct DsnRequest {
 std::chrono::seconds query_limit_of(const Arguments& arguments, routers::Use use,
                                     const std::optional<std::string>& text) {
   if (use != routers::Use::kJdbc && use != routers::Use::kAsyncpg)
-    arguments.fail("--query-limit is for --for jdbc and --for asyncpg.");
+    arguments.fail("--query-limit requires --for jdbc or --for asyncpg.");
   const auto limit = std::chrono::ceil<std::chrono::seconds>(duration_of(arguments, "--query-limit", text, {}));
   // JDBC counts it in milliseconds, in 32 bits.
   if (limit.count() < 1 || limit > std::chrono::days(24))
-    arguments.fail("Invalid value for '--query-limit': it takes from 1 second to 24 days.");
+    arguments.fail("Invalid value for '--query-limit': it must be between 1 second and 24 days.");
   return limit;
 }
 
@@ -48,22 +48,23 @@ DsnRequest read_dsn_request(Context& context, Words words) {
   DsnRequest request;
   std::optional<std::string> role, use_name, pool, user, database, limit;
   Arguments arguments(context, "[CLUSTER_NAME]",
-                      "Generate a dsn for the provided member, defaults to a dsn of the leader");
-  arguments.option("-r,--role", role, "Give a dsn of any member with this role")
-      .option("-m,--member", request.member, "Generate a dsn for this member")
+                      "Print a connection string: for the primary, unless options select other members");
+  arguments.option("-r,--role", role, "Connect to any member with this role")
+      .option("-m,--member", request.member, "Connect to this member")
       .option("--for", use_name,
-              fmt::format("For that use or driver, with every member or the virtual IP: {}",
+              fmt::format("Format the string for this use or driver, with all members or the virtual IP: {}",
                           fmt::join(routers::names_of_uses(), ", ")),
               "USE")
-      .option("--via", request.via, "Through that way in: pgbouncer, haproxy, direct, or the name of one router", "WAY")
-      .option("--pool", pool, "Through that pool of PgBouncer [default: session, if there is one]",
+      .option("--via", request.via, "Connection method: pgbouncer, haproxy, direct, or the name of one router", "WAY")
+      .option("--pool", pool, "PgBouncer pool to connect through (default: session, if there is such a pool)",
               "[session|transaction]")
-      .option("--user", user, "Put this user into the string", "NAME")
-      .option("--database", database, "Put this database into the string", "NAME")
-      .option("--ca-file", request.ca_file, "Where the client has the authority that it verifies the server by", "FILE")
-      .option("--query-limit", limit, "jdbc, asyncpg: give up any query after that long, also one at a lost host",
-              "SECONDS")
-      .flag("--all", request.names_all, "One string with every member; libpq finds the one it needs")
+      .option("--user", user, "User name to include in the string", "NAME")
+      .option("--database", database, "Database name to include in the string", "NAME")
+      .option("--ca-file", request.ca_file, "Path, on the client, of the CA certificate that verifies the server",
+              "FILE")
+      .option("--query-limit", limit,
+              "jdbc, asyncpg: time out any query after this long, including one sent to a failed host", "SECONDS")
+      .flag("--all", request.names_all, "List all members in one string, so that libpq picks the right one")
       .rest(request.names);
   arguments.parse(std::move(words));
   if (role && request.member) throw Failure{"--role and --member are mutually exclusive options"};
@@ -109,7 +110,8 @@ std::string bare_dsn(const DsnRequest& request, const std::vector<model::HostPor
   if (!request.finds_by_itself()) return dsn;
   if (request.wanted() == routers::WantedServer::kPrimary) dsn += " target_session_attrs=read-write";
   if (request.wanted() == routers::WantedServer::kStandby) dsn += " target_session_attrs=prefer-standby";
-  // A host that is gone answers nothing. Unlike tcp_user_timeout, keep-alives spare a server that merely does not read.
+  // A failed host sends no reply at all. Unlike tcp_user_timeout, keepalives do not disconnect from a server that is
+  // merely not reading.
   return dsn + " connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3";
 }
 
@@ -118,7 +120,7 @@ routers::WayIn way_in_for(const DsnRequest& request, const model::Settings& sett
   routers::WayIn way{.kind = request.member ? routers::WayIn::kOneMember : routers::WayIn::kMembers,
                      .addresses = members,
                      .wanted = request.wanted()};
-  // A driver that takes one address gets the first.
+  // Routers on this host come first, because a driver that accepts only one address gets the first.
   const auto elsewhere =
       std::ranges::stable_partition(routers, [](const auto& one) { return host::is_this_host(one.address.host); });
   if (request.via) return routers::way_in_named(*request.via, request.pool, routers, way);
@@ -134,8 +136,8 @@ routers::WayIn way_in_for(const DsnRequest& request, const model::Settings& sett
   return way;
 }
 
-// A host without a server cannot know, and takes PostgreSQL to have the API's authority, as it has after `create`. If
-// that is wrong, the client refuses the server.
+// Whether the server's certificate is signed by the cluster's CA. A host without a server cannot know, and assumes that
+// PostgreSQL uses the API's CA, as it does after `create`. If that is wrong, the client rejects the server.
 bool has_authority_of_cluster(const model::Settings& settings, const routers::WayIn& way) {
   if (way.router && way.router->is_pooler()) return way.router->has_tls;
   if (settings.postgresql.data_dir.empty()) return !settings.api_authority().empty();
@@ -144,7 +146,7 @@ bool has_authority_of_cluster(const model::Settings& settings, const routers::Wa
          used->second == settings.restapi.tls.certfile;
 }
 
-// Scripts carry the other strings to hosts without the CA certificate, where they must work too.
+// Scripts copy the strings for the other uses to hosts without the CA certificate, where they must work too.
 bool insists_on_authority(routers::Use use) {
   return use != routers::Use::kApp && use != routers::Use::kBulk && use != routers::Use::kSubscription &&
          use != routers::Use::kJdbc;
@@ -157,19 +159,23 @@ std::pair<std::string, routers::DriverNeeds> dsn_for_client(const DsnRequest& re
   const bool names_copy =
       !request.ca_file && (is_known || insists_on_authority(client.use)) && has_authority_of_cluster(settings, way);
   client.may_lack_authority = names_copy && !insists_on_authority(client.use);
-  // No application may read the node's own file.
+  // Applications cannot read the node's own CA file, so the string names a copy.
   client.authority =
       names_copy ? fmt::format("/etc/matriarch/{}-authority.crt", cluster) : request.ca_file.value_or("");
   routers::DriverNeeds needs = routers::needs_of(client, way);
   if (names_copy && !client.may_lack_authority) {
-    needs.notes.push_back({"authority", fmt::format("The client needs a readable copy of a node's {} as {}. --ca-file "
-                                                    "names another place",
-                                                    host::Files(cluster).authority, client.authority)});
+    needs.notes.push_back(
+        {"authority",
+         fmt::format(
+             "Copy {} from a node to {} on the client, and make it readable. To use another path, pass --ca-file",
+             host::Files(cluster).authority, client.authority)});
   }
   if (client.use == routers::Use::kNode && client.authority.empty())
-    needs.notes.push_back({"no_tls", "node-postgres uses TLS only with an authority: name one with --ca-file"});
+    needs.notes.push_back(
+        {"no_tls", "node-postgres uses TLS only if it has a CA certificate. Specify one with --ca-file"});
   if (way.router && !request.via)
-    needs.notes.push_back({"only_on_its_host", "This string relies on this host's follower: use it only here"});
+    needs.notes.push_back(
+        {"only_on_its_host", "This string relies on this host's router agent, so use it only on this host"});
   return {routers::connection_string(client, way), std::move(needs)};
 }
 

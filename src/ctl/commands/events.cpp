@@ -22,10 +22,10 @@ int run_events(Context& context, Words words) {
   bool follow = false, audit = false, all = false;
   std::optional<std::string> since_text;
   context.allow_unknown_cluster();
-  Arguments arguments(context, "[CLUSTER_NAME]", "What happened on every Matriarch member, merged by time");
-  arguments.option("--since", since_text, "Only the last part, as in 2h").flag("--follow", follow, "Go on with new events").rest(names);
-  arguments.flag("--audit", audit, "Only who asked for a change, from where, with what result; and what changed in the configuration");
-  arguments.flag("--all", all, fmt::format("All that are kept. Without this, --since or --json: the newest {}", kNewestEvents));
+  Arguments arguments(context, "[CLUSTER_NAME]", "Show the events of all Matriarch members, merged by time");
+  arguments.option("--since", since_text, "Show only the events of this recent period, such as 2h").flag("--follow", follow, "Keep printing new events").rest(names);
+  arguments.flag("--audit", audit, "Show only the audit trail: who requested a change, from where and with what result, and configuration changes");
+  arguments.flag("--all", all, fmt::format("Show all retained events (default: the newest {}, unless --since or --json is given)", kNewestEvents));
   arguments.parse(std::move(words));
   const auto since = duration_of(arguments, "--since", since_text, model::Milliseconds{0});
   const auto cluster_name = context.cluster_in(names);
@@ -34,14 +34,14 @@ int run_events(Context& context, Words words) {
   auto sources = client::find_history(context, cluster_name);
   auto events = story.read_on(context, sources);
   if (!sources.store_error.empty()) fmt::print(context.streams().err, "Warning: {}\n", sources.store_error);
-  for (const auto& name : story.silent_members(sources.cluster)) fmt::print(context.streams().err, "Warning: {} does not answer: most of its events are missing\n", name);
+  for (const auto& name : story.silent_members(sources.cluster)) fmt::print(context.streams().err, "Warning: {} does not respond, so most of its events are missing\n", name);
   for (bool is_cut = !all && !since_text && !context.answers_in_json();; is_cut = false) {
     std::erase_if(events, [&](const MemberEvent& event) {
       const auto at = since_text ? model::parse_timestamp(event.at) : std::nullopt;
       return (at && *at < begin) || (audit && !is_audit(event));
     });
     if (const auto earlier = std::ssize(events) - kNewestEvents; is_cut && earlier > 0) {
-      context.caution("{} earlier events are left out: --since 12h or --all shows more", earlier);
+      context.caution("{} earlier events are not shown. Use --since 12h or --all to see more", earlier);
       events.erase(events.begin(), events.begin() + earlier);
     }
     for (const auto& event : events) {

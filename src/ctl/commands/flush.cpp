@@ -58,7 +58,7 @@ int flush_switchover(Context& context, Tally& tally, const std::string& cluster_
   fmt::print(context.streams().err, "{} - WARNING - Failing over to DCS\n", stamp(context.wall_now()));
   fmt::print(context.out(), "{} Could not find any accessible member of cluster {}\n", stamp_with_fraction(context.wall_now()), cluster_name);
   const auto written = context.wait(context.store(cluster_name).write_failover({}, cluster->failover_revision, context.store_timeout()));
-  if (!written && context.strict()) throw Failure{"the request could not be cleared in the store: " + written.error().what};
+  if (!written && context.strict()) throw Failure{"could not remove the scheduled switchover from the store: " + written.error().what};
   return 0;
 }
 
@@ -68,8 +68,8 @@ int run_flush(Context& context, Words words) {
   std::optional<std::string> role;
   Selection selection{.action = "flush"};
   Tally tally(context);
-  Arguments arguments(context, cluster_argument(context) + " [MEMBER_NAMES]... {restart|switchover}", "Discard scheduled events");
-  arguments.option("-r,--role", role, "Flush only members with this role").flag("--force", selection.force, "Do not ask for confirmation at any point").rest(selection.names);
+  Arguments arguments(context, cluster_argument(context) + " [MEMBER_NAMES]... {restart|switchover}", "Cancel scheduled restarts or a scheduled switchover");
+  arguments.option("-r,--role", role, "Select only members with this role").flag("--force", selection.force, "Do not ask for confirmation").rest(selection.names);
   arguments.parse(std::move(words));
   const bool names_only_target = context.strict() && (selection.names == Words{"restart"} || selection.names == Words{"switchover"});
   const auto cluster_name = names_only_target ? context.cluster_name(std::nullopt) : require_cluster(context, arguments, selection.names);

@@ -1,4 +1,4 @@
-// generate: the files of other programs that lead clients to the primary, or show the cluster to people.
+// generate: configuration files for programs that route clients to the primary, or that monitor the cluster.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -62,7 +62,7 @@ constexpr std::array kPrograms{
 };
 
 constexpr std::string_view kSummary =
-    "Print a ready configuration for that program (/usr/share/doc/matriarch/connecting.md)";
+    "Generate a configuration file for a router or a monitoring tool (/usr/share/doc/matriarch/connecting.md)";
 
 // As it was written on the command line.
 struct GenerateOptions {
@@ -74,48 +74,59 @@ struct GenerateOptions {
 };
 
 void declare(Arguments& arguments, GenerateOptions& options) {
-  arguments.option("-o,--output", options.output, "Write this file instead, if its text has changed", "FILE")
-      .option("--reload", options.reload, "Run this when the file has changed: 'systemctl reload haproxy'", "COMMAND")
-      .flag("--follow", options.follow, "Go on, and write the file again whenever the cluster has changed")
-      .option("--forget-after", options.forget_after, "With --follow: how long a member that left stays (default 10m)")
-      .option("--remember", options.remember, "With --follow: keep the members here, and begin with them next time",
-              "FILE")
-      .option("--router", options.router, "With --follow: its name in matriarch.routers", "NAME")
+  arguments
+      .option("-o,--output", options.output,
+              "Write to this file instead of standard output, if the content has changed", "FILE")
+      .option("--reload", options.reload,
+              "Command to run after the file has changed, such as 'systemctl reload haproxy'", "COMMAND")
+      .flag("--follow", options.follow, "Keep running, and rewrite the file whenever the cluster changes")
+      .option("--forget-after", options.forget_after,
+              "With --follow: how long a member that has left stays in the file (default: 10m)")
+      .option("--remember", options.remember,
+              "With --follow: save the member list in this file, and start from it next time", "FILE")
+      .option("--router", options.router, "With --follow: this router's name in matriarch.routers", "NAME")
       .option("--console", options.console,
-              "pgbouncer, with --follow: reload it and free its clients by the socket in this directory", "DIRECTORY")
-      .option("--users", options.users, "pgbouncer, with --console: keep the users of the database in this auth_file",
+              "pgbouncer, with --follow: directory of the admin console's socket, used to reload PgBouncer and release "
+              "its clients",
+              "DIRECTORY")
+      .option("--users", options.users,
+              "pgbouncer, with --console: keep this auth_file in sync with the database's users", "FILE")
+      .option("--own-users", options.own_users,
+              "With --users: file with the auth_file entries for PgBouncer's own role and its console", "FILE")
+      .option("--hba", options.hba, "Used by `route`: enforce pg_hba at the router, and save its rules in this file",
               "FILE")
-      .option("--own-users", options.own_users, "With --users: the lines of its own role and its console", "FILE")
-      .option("--hba", options.hba, "For `route`: admit clients as pg_hba does, and keep its lines in this file",
-              "FILE")
-      .option("--clients", options.clients, "haproxy: admit this network too, beside those of pg_hba; may be repeated",
-              "NETWORK")
-      .option("--listen", options.listen, "Only this address; may be repeated. A loopback one comes first", "ADDRESS")
-      .option("--pool", options.pool,
-              "pgbouncer: a client keeps its connection for a session (default) or a transaction")
-      .flag("--risk-lost-session-state", options.risks_state, "With --pool transaction: go on without the guard")
+      .option("--clients", options.clients,
+              "haproxy: allow this network in addition to those in pg_hba; can be repeated", "NETWORK")
+      .option("--listen", options.listen, "Listen only on this address; can be repeated, with a loopback address first",
+              "ADDRESS")
+      .option("--pool", options.pool, "pgbouncer: pool mode, session or transaction (default: session)")
+      .flag("--risk-lost-session-state", options.risks_state,
+            "With --pool transaction: proceed even though clients get no error when their SET is lost")
       .flag("--risk-partial-pipelines", options.risks_pipelines,
-            "With --pool transaction: accept PgBouncer before 1.21")
+            "With --pool transaction: accept PgBouncer older than 1.21, which can commit part of a pipeline")
       .flag("--risk-bypassing-hba", options.risks_bypass,
-            "Accept that the router lets in clients whom pg_hba keeps out")
+            "Proceed even though the router admits clients that pg_hba rejects")
       .flag("--risk-logins-without-password", options.risks_trust,
-            "haproxy: accept that pg_hba trusts this host's address")
-      .flag("--unprivileged", options.is_unprivileged, "haproxy: it is not started by root, and keeps its user")
-      .option("--from", options.from, "Members of this file: an answer of GET /cluster, or a node's configuration",
+            "haproxy: proceed even though pg_hba trusts this host's address")
+      .flag("--unprivileged", options.is_unprivileged,
+            "haproxy: HAProxy is not started as root, so it must not switch users")
+      .option("--from", options.from,
+              "Read the members from this file: a response of GET /cluster, or a node's configuration", "FILE")
+      .option("--port", options.port, "Port for clients; HAProxy also uses the next port, for read-only connections",
+              "PORT")
+      .option("--lag", options.lag, "Maximum replication lag of a standby that serves reads (default: 10MB)", "SIZE")
+      .option("--ca-file", options.ca_file, "CA certificate that verifies the members' certificates", "FILE")
+      .option("--cert-file", options.cert_file, "haproxy: client certificate and key, for members that require one",
               "FILE")
-      .option("--port", options.port, "Where clients connect; HAProxy takes the next port, too, for reading", "PORT")
-      .option("--lag", options.lag, "How far a standby may be behind that clients read from (default 10MB)", "SIZE")
-      .option("--ca-file", options.ca_file, "The authority of the members' certificates", "FILE")
-      .option("--cert-file", options.cert_file, "haproxy: certificate and key for members that ask for one", "FILE")
-      .option("--database", options.databases, "pgbouncer: this database, and for reading NAME_ro; may be repeated",
+      .option("--database", options.databases,
+              "pgbouncer: serve this database, and NAME_ro for read-only connections; can be repeated", "NAME")
+      .option("--auth-database", options.auth_database, "pgbouncer 1.20 or later: database in which auth_query runs",
               "NAME")
-      .option("--auth-database", options.auth_database,
-              "pgbouncer, from 1.20 on: the database in which auth_query runs", "NAME")
-      .option("--haproxy", options.haproxy, "pgpool: where HAProxy serves the primary (default 127.0.0.1:5000)",
+      .option("--haproxy", options.haproxy, "pgpool: HAProxy's address for the primary (default: 127.0.0.1:5000)",
               "HOST:PORT")
-      .option("--address", options.address, "vip-manager: the address that follows the primary: 10.0.0.100/24",
+      .option("--address", options.address, "vip-manager: virtual IP that follows the primary, such as 10.0.0.100/24",
               "IP/MASK")
-      .option("--interface", options.interface, "vip-manager: the network interface that gets it", "NAME")
+      .option("--interface", options.interface, "vip-manager: network interface for the virtual IP", "NAME")
       .rest(options.names);
 }
 
@@ -161,36 +172,39 @@ void check_options(const Arguments& arguments, const GenerateOptions& options, c
   const std::string takes = fmt::format(" {} ", row.takes);
   for (const auto& [name, is_given] : given) {
     const bool fits = takes.contains(fmt::format(" {} ", name));
-    if (is_given && !fits) arguments.fail(fmt::format("Option '{}' has no meaning for {}.", name, row.name));
+    if (is_given && !fits) arguments.fail(fmt::format("Option '{}' does not apply to {}.", name, row.name));
   }
-  if (options.follow && !options.output) arguments.fail("Option '--follow' needs '--output FILE'.");
-  if (options.reload && !options.output) arguments.fail("Option '--reload' needs '--output FILE'.");
+  if (options.follow && !options.output) arguments.fail("Option '--follow' requires '--output FILE'.");
+  if (options.reload && !options.output) arguments.fail("Option '--reload' requires '--output FILE'.");
   if (!options.follow && (options.remember || options.router || options.console))
-    arguments.fail("Options '--remember', '--router' and '--console' need '--follow'.");
+    arguments.fail("Options '--remember', '--router' and '--console' require '--follow'.");
   if (options.users.has_value() != options.own_users.has_value() || (options.users && !options.console))
-    arguments.fail("Options '--users' and '--own-users' go together, and need '--console'.");
+    arguments.fail("Options '--users' and '--own-users' must be used together, and require '--console'.");
   if ((options.hba && (!options.router || (row.program == Program::kPgbouncer && !options.users))) ||
       (!options.clients.empty() && !options.hba && row.program == Program::kPgbouncer))
-    arguments.fail("Option '--hba' needs '--router'. For PgBouncer it also needs '--users', and '--clients' needs it.");
+    arguments.fail(
+        "Option '--hba' requires '--router'. For PgBouncer, '--hba' also requires '--users', and '--clients' requires "
+        "'--hba'.");
   if (options.pool && !model::parse_pool_mode(*options.pool))
     arguments.fail_choice("'--pool'", *options.pool, "'session', 'transaction'");
   for (const std::string& address : options.listen) {
     if (!host::is_host(address))
-      arguments.fail(fmt::format("Invalid value for '--listen': '{}' is no address.", address));
+      arguments.fail(fmt::format("Invalid value for '--listen': '{}' is not a valid address.", address));
   }
   for (const std::string& network : options.clients) {
     if (!model::parse_network(network))
-      arguments.fail(fmt::format("Invalid value for '--clients': '{}' is not a network as in 10.0.0.0/24.", network));
+      arguments.fail(fmt::format("Invalid value for '--clients': '{}' is not a network such as 10.0.0.0/24.", network));
   }
-  if (options.console && options.reload) arguments.fail("Option '--console' reloads by itself: leave '--reload' out.");
+  if (options.console && options.reload)
+    arguments.fail("Option '--reload' cannot be used with '--console', which reloads PgBouncer automatically.");
   if (options.router && !host::is_plain_name(options.router->substr(0, 63)))
-    arguments.fail("Invalid value for '--router': letters, digits, '.', '-' and '_'.");
+    arguments.fail("Invalid value for '--router': use only letters, digits, '.', '-' and '_'.");
   arguments.allow_at_most(2, options.names);
 }
 
 std::uint16_t port_of(const Arguments& arguments, const char* option, const std::string& text) {
   const auto number = model::parse_integer(text);
-  // One more is left for the port beside it.
+  // 65535 is excluded because HAProxy also uses the next port.
   if (!number || *number < 1 || *number > 65534) {
     arguments.fail(fmt::format("Invalid value for '{}': '{}' is not a port.", option, text));
   }
@@ -200,7 +214,7 @@ std::uint16_t port_of(const Arguments& arguments, const char* option, const std:
 std::string lag_of(const Arguments& arguments, const std::optional<std::string>& text) {
   if (!text) return "10MB";
   if (!routers::is_lag(*text)) {
-    arguments.fail(fmt::format("Invalid value for '--lag': '{}' is not a size as in 10MB.", *text));
+    arguments.fail(fmt::format("Invalid value for '--lag': '{}' is not a size such as 10MB.", *text));
   }
   return *text;
 }
@@ -231,11 +245,12 @@ routers::VipOptions vip_of(const Arguments& arguments, const GenerateOptions& op
   const auto address = boost::asio::ip::make_address(options.address->substr(0, slash), failed);
   const auto bits = model::parse_integer(mask);
   if (failed || !bits || *bits < 1 || *bits > (address.is_v4() ? 32 : 128)) {
-    arguments.fail(
-        fmt::format("Invalid value for '--address': '{}' is not an address as in 10.0.0.100/24.", *options.address));
+    arguments.fail(fmt::format(
+        "Invalid value for '--address': '{}' is not an address with a mask, such as 10.0.0.100/24.", *options.address));
   }
   if (options.interface->size() > 15 || options.interface->find_first_of(" /") != std::string::npos) {
-    arguments.fail(fmt::format("Invalid value for '--interface': '{}' is no name of one.", *options.interface));
+    arguments.fail(
+        fmt::format("Invalid value for '--interface': '{}' is not a valid interface name.", *options.interface));
   }
   return {.address = address.to_string(), .netmask = mask, .interface = *options.interface};
 }
@@ -247,14 +262,15 @@ RoutedCluster members_of_files(const Words& files) {
     if (!found) throw Failure{found.error()};
     if (all.scope.empty()) all.scope = found->scope;
     if (found->scope != all.scope)
-      throw Failure{fmt::format("{} is of cluster \"{}\", not of \"{}\"", file, found->scope, all.scope)};
+      throw Failure{fmt::format("{} belongs to cluster \"{}\", not to \"{}\"", file, found->scope, all.scope)};
     std::move(found->members.begin(), found->members.end(), std::back_inserter(all.members));
     std::move(found->left_out.begin(), found->left_out.end(), std::back_inserter(all.left_out));
   }
   return all;
 }
 
-// The configuration says how members are called. The one that is named with -d may be down while others are known.
+// Loads the configuration, which says how to call the members. If the member named with -d is down, that is no error as
+// long as other members are known.
 void load_for_calls(Context& context, bool knows_members) {
   try {
     context.load();
@@ -263,7 +279,7 @@ void load_for_calls(Context& context, bool knows_members) {
   }
 }
 
-// With --from, a file can be made before the cluster exists.
+// With --from, a file can be generated before the cluster exists.
 bool makes_calls(const GenerateOptions& options, Program program) {
   return options.from.empty() || options.follow || program == Program::kPgbouncer;
 }
@@ -277,14 +293,18 @@ RoutedCluster members_for(Context& context, const GenerateOptions& options, Prog
   }
   for (const auto& sentence : cluster.left_out) fmt::print(context.streams().err, "Warning: {}\n", sentence);
   if (cluster.members.empty())
-    throw Failure{fmt::format("no member of cluster \"{}\" has told its addresses: does a node run?", cluster.scope)};
+    throw Failure{fmt::format("no member of cluster \"{}\" has published its addresses. Check that a node is running",
+                              cluster.scope)};
   return cluster;
 }
 
-// A router reads that file only when it is reloaded, so its own text must change with it.
+// A router reads the CA file only when it is reloaded, so the router's configuration must change whenever the CA file
+// does.
 std::string note_of_authority(char comment, const std::string& ca_file) {
   const auto authorities = node_files::read_pem(ca_file);
-  return authorities ? fmt::format("{} The authorities: {}\n", comment, node_files::mark_of(*authorities)) : "";
+  return authorities
+             ? fmt::format("{} Checksum of the CA certificates: {}\n", comment, node_files::mark_of(*authorities))
+             : "";
 }
 
 routers::Render haproxy_render(Context& context, const GenerateOptions& options, std::uint16_t port,
@@ -317,7 +337,7 @@ routers::Render pgbouncer_render(const GenerateOptions& options, std::uint16_t p
       return monitor.demoted_primary();
     });
     if (!targets)
-      return std::unexpected(std::string("no member says that it is the primary: see `matriarch why-no-leader`"));
+      return std::unexpected(std::string("no member reports that it is the primary. See `matriarch why-no-leader`"));
     const std::string ca_file =
         options.ca_file && !monitor.authority().empty() ? monitor.authority() : options.ca_file.value_or("");
     const std::string text = routers::pgbouncer_file(
@@ -343,14 +363,16 @@ routers::Render render_for(Context& context, const GenerateOptions& options, Pro
   };
 }
 
-// `route` has asked the servers themselves. A follower starts also while no primary answers.
+// Skipped with --router, because `route` has already checked the servers. A router agent must also be able to start
+// while no primary responds.
 void require_guard(const GenerateOptions& options, ClusterMonitor& monitor) {
   if (options.pool != "transaction" || options.risks_state || options.router) return;
   const auto dynamic = monitor.configuration_of_primary();
   if (!dynamic || model::flag_at(model::object_at(*dynamic, "matriarch"), "protect_commits")) return;
   throw Failure{
-      "without matriarch.protect_commits nothing guards a transaction pool: a client's SET ROLE or search_path would "
-      "end with its transaction, and no error say so.\nTake --pool session, or insist with --risk-lost-session-state"};
+      "a transaction pool is unsafe while matriarch.protect_commits is off: a client's SET ROLE or search_path would "
+      "be lost at the end of its transaction, without an error.\nUse --pool session, or override this check with "
+      "--risk-lost-session-state"};
 }
 
 std::string fixed_text(Context& context, const Arguments& arguments, const GenerateOptions& options,
@@ -367,7 +389,8 @@ std::string fixed_text(Context& context, const Arguments& arguments, const Gener
   if (!vip) return grafana_dashboard(context.cluster_name(name));
   if (context.asks_member() || context.settings().name.empty()) {
     throw Failure{
-        "vip-manager runs beside a node: name the configuration of that node with -c FILE, as root or postgres"};
+        "vip-manager runs on a node's host. Pass that node's configuration with -c FILE, and run this command as root "
+        "or postgres"};
   }
   return routers::vip_manager_file(context.settings(), *vip);
 }
@@ -386,7 +409,8 @@ std::function<model::Result<void>()> reload_by_shell(const std::optional<std::st
 void require_regular_file(const std::string& path) {
   std::error_code missing;
   if (const auto status = std::filesystem::status(path, missing); exists(status) && !is_regular_file(status))
-    throw Failure{fmt::format("{} is no regular file: name one, or leave --output out to print the text", path)};
+    throw Failure{fmt::format(
+        "{} is not a regular file. Specify a regular file, or omit --output to print the configuration", path)};
 }
 
 routers::Following following(const GenerateOptions& options, const ProgramRow& row, std::uint16_t port) {
@@ -416,12 +440,12 @@ void deliver(Context& context, const GenerateOptions& options, const std::string
     if (is_new && !context.is_dry_run()) {
       must(routers::replace_file(*options.output, text, mode));
       if (const auto told = options.reload ? reload_by_shell(options.reload)() : model::Result<void>(); !told)
-        throw Failure{fmt::format("{} is written, but {}", *options.output, told.error())};
+        throw Failure{fmt::format("{} was written, but {}", *options.output, told.error())};
     }
     fmt::print(context.out(), "{} {}\n", *options.output,
-               !is_new                ? "needs no change"
+               !is_new                ? "is up to date"
                : context.is_dry_run() ? "would be written"
-                                      : "is written");
+                                      : "was written");
   } else {
     context.out() << text;
   }
@@ -435,12 +459,12 @@ void deliver(Context& context, const GenerateOptions& options, const std::string
 
 void check_texts(const Arguments& arguments, const GenerateOptions& options) {
   if (options.auth_database && !routers::is_pgbouncer_name(*options.auth_database))
-    arguments.fail("Invalid value for '--auth-database': letters, digits and _.- only.");
+    arguments.fail("Invalid value for '--auth-database': use only letters, digits, '_', '.' and '-'.");
   for (const auto& name : options.databases) {
     if (routers::is_pgbouncer_name(name)) continue;
     arguments.fail(
-        fmt::format("Invalid value for '--database': PgBouncer has no way to write '{}'; it takes letters, "
-                    "digits and _.- in a name.",
+        fmt::format("Invalid value for '--database': '{}' cannot be written in PgBouncer's configuration, which allows "
+                    "only letters, digits, '_', '.' and '-' in a name.",
                     name));
   }
   if (options.ca_file) check_text(arguments, "--ca-file", *options.ca_file);
@@ -462,7 +486,7 @@ int run_generate(Context& context, Words words) {
   check_options(arguments, options, row);
   check_texts(arguments, options);
   if (options.follow && context.answers_in_json())
-    arguments.fail("Option '--follow' never ends, and has no result for '--json'.");
+    arguments.fail("Option '--follow' cannot be used with '--json', because it runs indefinitely and has no result.");
   if (options.output) require_regular_file(*options.output);
   const bool names_members = row.takes.contains("--from");
   if (!names_members) {
@@ -487,7 +511,8 @@ int run_generate(Context& context, Words words) {
   if (options.pool == "transaction" && !is_in_use && !options.risks_pipelines)
     routers::require_whole_pipelines(routers::examine_pooler(host::installed_program("pgbouncer")));
   if (row.port != 0 && !(options.follow && is_in_use)) {
-    if (row.program == Program::kPgbouncer) must(render(monitor, learnt));  // a missing primary is the plainer error
+    // first, because a missing primary gives the clearer error
+    if (row.program == Program::kPgbouncer) must(render(monitor, learnt));
     learnt.admission = routers::admission_of_generated(
         context, monitor, what,
         {.clients = options.clients, .risks_trust = options.risks_trust, .risks_bypass = options.risks_bypass},

@@ -74,7 +74,7 @@ void choose_leader(Context& context, const Cluster& cluster, const std::string& 
 // A leader that knows no sites would hand over to anybody.
 void check_site_can_be_asked_for(const Cluster& cluster) {
   if (model::modes_of(cluster).paused) throw Failure{"Switchover is possible only to a specific candidate in a paused state"};
-  if (!cluster.leader_member() || cluster.leader_member()->site().empty()) throw Failure{"The leader names no site: use --candidate"};
+  if (!cluster.leader_member() || cluster.leader_member()->site().empty()) throw Failure{"The leader has no site tag, so --site cannot be used. Use --candidate instead"};
 }
 
 void choose_candidate(Context& context, const Cluster& cluster, const std::string& cluster_name, Handover& order) {
@@ -89,7 +89,7 @@ void choose_candidate(Context& context, const Cluster& cluster, const std::strin
   if (!order.candidate || std::find(names.begin(), names.end(), *order.candidate) != names.end()) return;
   if (*order.candidate == leader_of(cluster)) throw Failure{fmt::format("Member {} is already the leader of cluster {}", *order.candidate, cluster_name)};
   if (client::read_only_members(cluster).contains(model::MemberName(*order.candidate)))
-    throw Failure{fmt::format("Member {0} is read-only, and never leads: first run `{1} read-only {0} off`", *order.candidate, context.invocation())};
+    throw Failure{fmt::format("Member {0} is a read replica, and cannot be promoted. Run `{1} read-only {0} off` first", *order.candidate, context.invocation())};
   throw Failure{fmt::format("Member {} does not exist in cluster {}{} or is tagged as nofailover", *order.candidate, cluster_name, in_site)};
 }
 
@@ -104,8 +104,8 @@ void warn_of_loss(Context& context, const Cluster& cluster, const Handover& orde
   if (!context.strict() || order.is_switchover() || !order.candidate) return;
   const bool guarded = model::modes_of(cluster).synchronous != model::SynchronousMode::kOff && cluster.sync.active();
   if (guarded && cluster.sync.is_leader_or_voter(model::MemberName(*order.candidate))) return;
-  fmt::print(context.streams().err, "Warning: {} is no synchronous standby, so confirmed commits that it has not received are lost{}\n", *order.candidate,
-             cluster.leader ? ". A switchover loses nothing" : "");
+  fmt::print(context.streams().err, "Warning: {} is not a synchronous standby, so acknowledged commits that it has not received will be lost{}\n", *order.candidate,
+             cluster.leader ? ". To lose no commits, use switchover instead" : "");
 }
 
 // A store without a leader may be only one half of the cluster.
@@ -113,7 +113,7 @@ void refuse_second_primary(Context& context, const Cluster& cluster, const std::
   if (cluster.leader || order.risks_two_primaries) return;
   const Facts facts = client::gather(context, cluster_name, kProbe);
   const std::string rival = checks::sign_of_another_primary(facts, order.candidate.value_or(""));
-  if (!rival.empty()) throw Failure{fmt::format("No failover: {}. Stop that first, or insist with --risk-two-primaries", rival)};
+  if (!rival.empty()) throw Failure{fmt::format("Failover refused: {}. Stop that server first, or override this check with --risk-two-primaries", rival)};
   if (const std::string caution = checks::caution_before_failover(facts); !caution.empty()) fmt::print(context.streams().err, "Warning: {}\n", caution);
 }
 
@@ -126,9 +126,9 @@ void ask_for_synchronous(Context& context, const Cluster& cluster, Handover& ord
   const model::Member* candidate = cluster.find(model::MemberName(*order.candidate));
   const auto of_name = model::why_never_synchronous(model::MemberName(*order.candidate));
   if (of_name || (candidate && candidate->tags.nosync())) {
-    throw Failure{fmt::format("{} never becomes a synchronous standby: {}. Choose another candidate", *order.candidate, of_name ? "its name " + *of_name : "it is tagged nosync, or its sync_priority is 0")};
+    throw Failure{fmt::format("{} cannot become a synchronous standby: {}. Choose another candidate", *order.candidate, of_name ? "its name " + *of_name : "it is tagged nosync, or its sync_priority is 0")};
   }
-  fmt::print(context.out(), "{} is not a synchronous standby: the leader is asked to make it one first\n", *order.candidate);
+  fmt::print(context.out(), "{} is not a synchronous standby, so the primary will make it one first\n", *order.candidate);
 }
 
 std::optional<model::WrittenTime> choose_time(Context& context, const Cluster& cluster, const Handover& order) {
@@ -154,7 +154,7 @@ void confirm_handover(Context& context, const Cluster& cluster, const std::strin
     if (!context.prompt().confirm(fmt::format("Are you sure you want to {} cluster {}{}?", order.action, cluster_name, demoting))) throw Failure{"Aborting " + order.action};
     return;
   }
-  if (context.strict()) fmt::print(context.out(), "Understood as {}\n", explain_schedule(*time, context.wall_now()));
+  if (context.strict()) fmt::print(context.out(), "Interpreted as {}\n", explain_schedule(*time, context.wall_now()));
   const auto at = model::format_timestamp(time->at, *time->offset);
   if (!context.prompt().confirm(fmt::format("Are you sure you want to schedule {} of cluster {} at {}{}?", order.action, cluster_name, at, demoting))) {
     throw Failure{fmt::format("Aborting scheduled {}", order.action)};
@@ -220,9 +220,9 @@ bool await_promotion(Context& context, const std::string& cluster_name, const Ha
 // Empty: this leader is the one that was asked for.
 std::string why_not_as_asked(const model::Member& leader, const Handover& order) {
   const std::string& name = leader.name.text;
-  if (order.candidate) return name == *order.candidate ? "" : fmt::format("{} leads, and not {}", name, *order.candidate);
-  if (name == order.old_leader) return name + " still leads";
-  return !order.site || leader.site() == *order.site ? "" : fmt::format("{} leads, which is not in site {}", name, *order.site);
+  if (order.candidate) return name == *order.candidate ? "" : fmt::format("{} is the primary instead of {}", name, *order.candidate);
+  if (name == order.old_leader) return name + " is still the primary";
+  return !order.site || leader.site() == *order.site ? "" : fmt::format("{} is the primary, but is not in site {}", name, *order.site);
 }
 
 int see_handover(Context& context, Tally& tally, const std::string& cluster_name, const Handover& order, const std::string& success = {}) {
@@ -234,10 +234,10 @@ int see_handover(Context& context, Tally& tally, const std::string& cluster_name
   tally.details["new_leader"] = or_null(leader_of(*now));
   context.out() << list_members(*now, cluster_name, {});
   if (!is_settled) {
-    context.streams().err << "Warning: no leader reports its promotion yet; `status` says what is wrong\n";
+    context.streams().err << "Warning: no member has completed its promotion yet. Run `status` for details\n";
     return 4;
   }
-  if (!why.empty()) throw Failure{fmt::format("{} failed: {}. `events` tells why", order.title(), why)};
+  if (!why.empty()) throw Failure{fmt::format("{} failed: {}. Run `events` to see why", order.title(), why)};
   return 0;
 }
 
@@ -248,7 +248,7 @@ int fall_back_to_store(Context& context, Tally& tally, const std::shared_ptr<con
   fmt::print(context.out(), "{} Could not {} using Patroni api, falling back to DCS\n", stamp_with_fraction(context.wall_now()), order.action);
   const auto written = context.wait(context.store(cluster_name).write_failover(failover_key(order, time), std::nullopt, context.store_timeout()));
   if (!context.strict() || time) context.out() << list_members(*cluster, cluster_name, {});
-  if (!written) throw Failure{fmt::format("the request could not be written to {} ({})", context.store_kind(), written.error().what)};
+  if (!written) throw Failure{fmt::format("could not write the request to {} ({})", context.store_kind(), written.error().what)};
   return context.strict() && !time ? see_handover(context, tally, cluster_name, order) : 0;
 }
 
@@ -262,7 +262,7 @@ int show_answer(Context& context, Tally& tally, const std::string& cluster_name,
   const model::ApiRefusal refusal = model::refusal_in(answer.body);
   const bool unknown = refusal == model::ApiRefusal::kOutcomeUnknown;
   if (unknown && context.strict()) {
-    fmt::print(context.progress(), "The {} is not done yet: waiting for it\n", order.action);
+    fmt::print(context.progress(), "The {} is still in progress. Waiting for it to finish\n", order.action);
     for (auto wait = context.waiting(order.patience, model::Milliseconds{200}); wait.again();) {
       const auto now = context.read(cluster_name);
       if (has_promoted_leader(*now) && leader_of(*now) != order.old_leader) return see_handover(context, tally, cluster_name, order);
@@ -270,7 +270,7 @@ int show_answer(Context& context, Tally& tally, const std::string& cluster_name,
   }
   fmt::print(context.out(), "{} {}, details: {}, {}\n", order.title(), unknown ? "result unknown" : "failed", answer.status, answer.body);
   if (order.make_synchronous && refusal == model::ApiRefusal::kNotSynchronous) {
-    context.out() << "The leader runs Patroni, which cannot do that: choose a synchronous standby, or raise synchronous_node_count first\n";
+    context.out() << "The primary runs Patroni, which cannot make the candidate synchronous on request. Choose a synchronous standby, or raise synchronous_node_count first\n";
   }
   return unknown ? 4 : 1;
 }
@@ -300,7 +300,7 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
   confirm_handover(context, *cluster, cluster_name, order, time);
   const client::Successor successor{.name = order.candidate.value_or(""), .site = order.site.value_or("")};
   if (order.is_switchover() && !time) client::warm_successor(context, *cluster, successor, order.warm_within);
-  say_on_interrupt("The request was sent and goes on; watch it with `list` or `topology`.\n");
+  say_on_interrupt("The request was already sent, and is not cancelled. Watch its progress with `list` or `topology`.\n");
   const auto sent = send(tally, *cluster, order, body_of(order, time));
   say_on_interrupt(nullptr);
   if (!sent) {
@@ -319,13 +319,13 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
 int run_handover(Context& context, Tally& tally, Arguments& arguments, Words words, Handover& order) {
   Words names;
   std::optional<std::string> timeout;
-  arguments.option("--timeout", timeout, "How long to wait for the promotion (default 1m)", "DURATION");
-  arguments.flag("--force", order.force, "Do not ask for confirmation at any point").rest(names);
+  arguments.option("--timeout", timeout, "How long to wait for the promotion (default: 1m)", "DURATION");
+  arguments.flag("--force", order.force, "Do not ask for confirmation").rest(names);
   arguments.parse(std::move(words));
   order.patience = duration_of(arguments, "--timeout", timeout, std::chrono::seconds(context.strict() ? 60 : 10));
   order.warm_within = duration_of(arguments, "--warm-timeout", order.warm_timeout, context.strict() ? client::kWarmWithin : model::Milliseconds(0));
-  if (order.site && order.site->empty()) arguments.fail("--site wants a name.");
-  if (order.is_switchover() && order.site && order.candidate) arguments.fail("--site does not go with --candidate.");
+  if (order.site && order.site->empty()) arguments.fail("--site must not be empty.");
+  if (order.is_switchover() && order.site && order.candidate) arguments.fail("--site cannot be used with --candidate.");
   const auto cluster_name = context.cluster_in(names);
   return tally.carry_out(cluster_name, [&] { return hand_over(context, tally, cluster_name, order); });
 }
@@ -335,21 +335,21 @@ int run_handover(Context& context, Tally& tally, Arguments& arguments, Words wor
 int run_switchover(Context& context, Words words) {
   Handover order{.action = "switchover"};
   Tally tally(context);
-  Arguments arguments(context, "[CLUSTER_NAME]", "Switchover to a replica");
-  arguments.option("--leader,--primary", order.leader, "The name of the current leader")
-      .option("--candidate", order.candidate, "The name of the candidate")
-      .option("--site", order.site, "The site of the new leader, in place of a candidate")
-      .option("--scheduled", order.scheduled, "Timestamp of a scheduled switchover in unambiguous format (e.g. ISO 8601)")
-      .option("--warm-timeout", order.warm_timeout, "How long the candidate may warm its cache first (default 5m; 0 skips that)", "DURATION");
+  Arguments arguments(context, "[CLUSTER_NAME]", "Switch the primary role to a healthy standby, without losing commits");
+  arguments.option("--leader,--primary", order.leader, "Name of the current primary")
+      .option("--candidate", order.candidate, "Standby to promote")
+      .option("--site", order.site, "Promote a standby in this site, instead of naming a candidate")
+      .option("--scheduled", order.scheduled, "Schedule the switchover for this time, in an unambiguous format such as ISO 8601")
+      .option("--warm-timeout", order.warm_timeout, "How long the candidate may warm its cache first; 0 skips warming (default: 5m)", "DURATION");
   return run_handover(context, tally, arguments, std::move(words), order);
 }
 
 int run_failover(Context& context, Words words) {
   Handover order{.action = "failover"};
   Tally tally(context);
-  Arguments arguments(context, "[CLUSTER_NAME]", "Failover to a replica");
-  arguments.option("--candidate", order.candidate, "The name of the candidate").option("--site", order.site, "Take the candidate from this site")
-      .flag("--risk-two-primaries", order.risks_two_primaries, "Go on although another member may be a primary");
+  Arguments arguments(context, "[CLUSTER_NAME]", "Promote a standby, even if the primary is down. This can lose commits");
+  arguments.option("--candidate", order.candidate, "Standby to promote").option("--site", order.site, "Choose the candidate from this site")
+      .flag("--risk-two-primaries", order.risks_two_primaries, "Proceed even though another member may be running as a primary");
   return run_handover(context, tally, arguments, std::move(words), order);
 }
 

@@ -1,4 +1,4 @@
-// hash-password: a password as `matriarch.users` holds it.
+// hash-password: hashes a password for `matriarch.users`.
 #include <unistd.h>
 
 #include "ctl/asking/arguments.hpp"
@@ -9,8 +9,9 @@
 namespace matriarch::ctl {
 
 int run_hash_password(Context& context, Words words) {
-  Arguments arguments(context, "",
-                      "Asks for a password, or reads a line from stdin, and prints its hash for matriarch.users");
+  Arguments arguments(
+      context, "",
+      "Print the hash of a password for matriarch.users. The password is prompted for, or read from standard input");
   arguments.parse(std::move(words));
   const Streams& streams = context.streams();
   const bool is_typed = streams.owns_process && ::isatty(STDIN_FILENO) != 0;
@@ -19,9 +20,9 @@ int run_hash_password(Context& context, Words words) {
       {.in = streams.in, .out = is_typed ? streams.err : nowhere, .err = streams.err, .owns_process = is_typed});
   const std::string password = prompt.secret("Password");
   if (password.empty()) throw Failure{"the password is empty"};
-  if (is_typed && prompt.secret("Once more") != password) throw Failure{"the two passwords differ"};
+  if (is_typed && prompt.secret("Repeat password") != password) throw Failure{"the passwords do not match"};
   const auto hash = net::hash_password(password);
-  if (!hash) throw Failure{"OpenSSL offers no scrypt here; is it in FIPS mode?"};
+  if (!hash) throw Failure{"OpenSSL does not provide scrypt on this host. It may be running in FIPS mode"};
   if (context.answers_in_json()) {
     context.print_json(boost::json::object{{"password", *hash}});
   } else {

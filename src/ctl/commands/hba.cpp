@@ -29,7 +29,7 @@ struct HbaRequest {
 };
 
 struct HbaChange {
-  client::HbaList list;  // as it is
+  client::HbaList list;  // before the change
   std::size_t at = 0;
 };
 
@@ -83,8 +83,8 @@ std::vector<model::HbaField> fields_of(const std::string& line, bool masks) {
   return rules.size() == 1 ? rules.front().fields : std::vector<model::HbaField>();
 }
 
-// The places of this line in the list; blanks and comments do not count. A member masks the secrets in its own lists,
-// so for a line with a secret its own search (`found`) decides.
+// The positions of this line in the list, ignoring white space and comments. A member masks the secrets in its own
+// lists, so for a line with a secret, the member's own search (`found`) decides.
 std::vector<std::size_t> find_hba_lines(const client::HbaList& list, const std::string& line) {
   const bool compares_masked = !list.owner.empty() || is_masked(line);
   const auto wanted = fields_of(line, compares_masked);
@@ -94,12 +94,14 @@ std::vector<std::size_t> find_hba_lines(const client::HbaList& list, const std::
   }
   if (places.size() > 1 && is_masked(line))
     throw Failure{fmt::format(
-        "{} has several lines that look like that: give the number from `hba list`, or the line with its secret",
+        "{} has several matching lines. Specify the line number from `hba list`, or the line including its secret",
         list.place())};
   if (places.empty() || list.owner.empty() || !has_secret(line)) return places;
   if (!list.found.contains(line))
-    throw Failure{fmt::format("{} has a line like that, and its Matriarch is too old to compare secrets: edit the file",
-                              list.place())};
+    throw Failure{
+        fmt::format("{} has a similar line, but that member's version of Matriarch is too old to compare secrets. Edit "
+                    "the file manually",
+                    list.place())};
   return list.found.at(line);
 }
 
@@ -107,7 +109,7 @@ std::vector<std::size_t> find_hba_lines(const client::HbaList& list, const std::
 // all lists that are in use.
 struct HbaLineMeant {
   std::string text;
-  std::map<std::string, std::size_t> numbered = {};  // by the place of the list
+  std::map<std::string, std::size_t> numbered = {};  // keyed by HbaList::place()
   std::vector<std::size_t> in(const client::HbaList& list) const {
     return numbered.contains(list.place()) ? std::vector{numbered.at(list.place())} : find_hba_lines(list, text);
   }
@@ -124,7 +126,8 @@ HbaLineMeant hba_line_meant(const std::vector<client::HbaList>& lists, const std
     if (number == 0 || number > rules.size()) throw Failure{fmt::format("{} has no line {}", list.place(), word)};
     const model::HbaRule& rule = rules[number - 1];
     if (!meant.text.empty() && fields_of(meant.text, true) != fields_of(rule.text, true))
-      throw Failure{fmt::format("line {} is not the same everywhere: give its text, from `hba list`", word)};
+      throw Failure{fmt::format(
+          "line {} differs between members. Specify the line's text instead, as shown by `hba list`", word)};
     if (meant.text.empty()) meant.text = rule.text;
     meant.numbered[list.place()] = rule.at;
   }
@@ -142,19 +145,20 @@ std::size_t place_of_new_line(const client::HbaList& list, const HbaRequest& req
 
 void warn_if_shadowed(Context& context, const HbaChange& change, const std::string& line) {
   const model::HbaRule added = model::parse_hba({line}).front();
-  model::HbaRule with_tls = added;  // which is how most clients come
+  model::HbaRule with_tls = added;  // most clients connect with TLS
   if (added.type == "host" && added.method == "reject") with_tls.type = "hostssl";
   for (const auto& rule : model::parse_hba(change.list.lines)) {
     if (rule.at >= change.at || !model::shadows(rule, with_tls)) continue;
     fmt::print(context.streams().err,
-               "Warning: there it has no effect{} (see --before and --first): '{}' matches first\n",
-               model::shadows(rule, added) ? "" : " on connections with TLS", model::without_secrets(rule.text));
+               "Warning: the new line has no effect{} at this position, because '{}' matches first. See --before and "
+               "--first\n",
+               model::shadows(rule, added) ? "" : " on TLS connections", model::without_secrets(rule.text));
     return;
   }
 }
 
-// An operator may have accepted that this line trusts a router. That consent goes with the line, so that it is reported
-// as a new danger if it is ever added again.
+// An operator may have accepted that this line trusts a router. That consent is removed with the line, so that the risk
+// is reported again if the line is ever added back.
 void withdraw_trust(client::ClusterHba& hba, const std::string& removed) {
   for (model::Router router : model::routers_in(hba.shared)) {
     const auto is_it = [&](const std::string& line) { return fields_of(line, false) == fields_of(removed, false); };
@@ -163,10 +167,10 @@ void withdraw_trust(client::ClusterHba& hba, const std::string& removed) {
   }
 }
 
-// Prints the change of each list, and makes it in `hba`. Nothing is written yet.
+// Prints the change to each list, and applies it to `hba`. Nothing is written yet.
 std::vector<HbaChange> plan_hba_changes(Context& context, client::ClusterHba& hba, HbaRequest request) {
   const auto lists = client::hba_lists(hba);
-  if (lists.empty()) throw Failure{"there are no shared lines, and no member tells where its own are"};
+  if (lists.empty()) throw Failure{"the dynamic configuration has no pg_hba lines, and no member reported its own"};
   const HbaLineMeant meant = hba_line_meant(lists, request.line);
   const auto before = request.before ? std::optional(hba_line_meant(lists, *request.before)) : std::nullopt;
   request.line = meant.text;
@@ -185,12 +189,12 @@ std::vector<HbaChange> plan_hba_changes(Context& context, client::ClusterHba& hb
       warn_if_shadowed(context, change, request.line);
       list.lines.insert(place, request.line);
     } else {
-      if (list.lines.size() == 1) throw Failure{"that is the last line of " + list.place()};
+      if (list.lines.size() == 1) throw Failure{"cannot remove the only remaining line of " + list.place()};
       if (place->ends_with('\\') || model::parse_hba({*place}).size() != 1)
-        throw Failure{"that line is written together with others: edit " + list.place()};
+        throw Failure{"that line is part of a multi-line entry, and must be removed manually from " + list.place()};
       list.lines.erase(place);
       if (found.size() > 1)
-        fmt::print(context.streams().err, "Warning: the line stands there again further down, and that one stays\n");
+        fmt::print(context.streams().err, "Warning: the same line appears again further down, and that copy is kept\n");
     }
     client::replace_list(hba, list);
     changes.push_back(change);
@@ -206,8 +210,8 @@ void refuse_foreign_files(Context& context, const std::vector<HbaChange>& change
   }
   if (obstacles.empty()) return;
   throw Failure{
-      fmt::format("nothing was changed, because not all files are Matriarch's to write:{0}\nMake the change in them "
-                  "yourself, run `{1} reload`, and then this command again for the rest",
+      fmt::format("nothing was changed, because Matriarch cannot edit some of the files:{0}\nEdit these files "
+                  "manually, run `{1} reload`, and then repeat this command to change the rest",
                   obstacles, context.invocation())};
 }
 
@@ -227,7 +231,8 @@ void write_own_hba(Tally& tally, const model::Cluster& cluster, const HbaChange&
                                         .timeout = client::kForLogins});
   if (sent && (!*sent || (*sent)->status != 200))
     throw Failure{
-        fmt::format("{}: {}\nThe lists before it are changed. The same command, with the line's text, does the rest",
+        fmt::format("{}: {}\nThe lists shown above this one were changed. To change the rest, repeat the command with "
+                    "the line's text",
                     change.list.place(), describe(*sent))};
 }
 
@@ -263,10 +268,11 @@ int change_hba(Context& context, Tally& tally, const std::string& cluster_name, 
                    {"locks_out", client::tell_lock_outs(context, found)},
                    {"unknown", json::value_from(silent)}};
   if (changes.empty() && !request.adds())
-    throw Failure{fmt::format("there is no such line: see `{} hba list`", context.invocation())};
+    throw Failure{fmt::format("there is no such line. See `{} hba list`", context.invocation())};
   if (!request.allow_lock_out && std::ranges::any_of(found, &client::LockOut::is_certain)) {
     fmt::print(context.streams().err,
-               "Error: nothing was changed. First add a line that lets them in, or insist with --allow-lock-out\n");
+               "Error: nothing was changed. First add a line that admits these connections, or override this check "
+               "with --allow-lock-out\n");
     return 1;
   }
   refuse_foreign_files(context, changes);
@@ -283,24 +289,25 @@ int change_hba(Context& context, Tally& tally, const std::string& cluster_name, 
   if (const std::string refusals = trial.refusals(cluster_name); !refusals.empty()) {
     fmt::print(context.streams().err, "{}\n", refusals);
     take_hba_back(context, tally, cluster_name, *cluster, after.shared, changes, request.line);
-    throw Failure{"the line was taken out again"};
+    throw Failure{"the new line was removed again"};
   }
   if (changes.empty())
-    context.out() << "Not changed: the line is there already\n";
+    context.out() << "Not changed: the line already exists\n";
   else if (!tally.is_dry_run())
-    context.out() << "pg_hba changed; the members reload it now\n";
+    context.out() << "pg_hba changed. The members are reloading it\n";
   if (silent.empty() || client::hba_lists(before).back().owner.empty()) return 0;
   fmt::print(context.streams().err,
-             "Error: members have lines of their own, and not all were reached: run this again when they answer\n");
+             "Error: some members could not be reached, and may have pg_hba lines of their own. Repeat this command "
+             "when they are back\n");
   return 1;
 }
 
 void check_new_hba_line(const Arguments& arguments, const std::string& line) {
   if (const auto why = settings::why_not_text(line)) arguments.fail("Invalid value for 'LINE': it " + *why);
-  if (is_masked(line)) arguments.fail("Invalid value for 'LINE': *** only stands for a secret; give the secret itself");
+  if (is_masked(line)) arguments.fail("Invalid value for 'LINE': *** is a placeholder. Specify the actual secret");
   const auto rules = model::parse_hba({line});
   if (rules.size() != 1 || line.find_first_of("\r\n") != std::string::npos || line.ends_with('\\'))
-    arguments.fail("Invalid value for 'LINE': give one line of pg_hba.conf");
+    arguments.fail("Invalid value for 'LINE': it must be exactly one line of pg_hba.conf");
   if (!rules.front().mistake.empty()) arguments.fail("Invalid value for 'LINE': " + rules.front().mistake);
 }
 
@@ -312,14 +319,14 @@ int run_hba(Context& context, Words words) {
   std::optional<std::string> cluster;
   Tally tally(context);
   Arguments arguments(context, "{list | add LINE | remove LINE|NUMBER}",
-                      "List or change the lines of pg_hba on all members. A LINE is as in pg_hba.conf: hostssl shop "
-                      "shop 10.0.0.0/24 scram-sha-256");
-  arguments.option("--before", request.before, "Add it before this line, not at the end", "LINE|NUMBER")
-      .flag("--first", request.first, "Add it before all others")
+                      "List, add or remove pg_hba rules on all members. LINE uses the syntax of pg_hba.conf");
+  arguments
+      .option("--before", request.before, "Insert the new line before this one (default: at the end)", "LINE|NUMBER")
+      .flag("--first", request.first, "Insert the new line before all others")
       .flag("--allow-lock-out", request.allow_lock_out,
-            "Go on although it locks out the agent, replication, rewind or a router")
-      .option("--cluster", cluster, "Another cluster than that of the configuration")
-      .flag("--force", request.force, "Do not ask for confirmation at any point")
+            "Proceed even though the change locks out the agent, replication, pg_rewind or a router")
+      .option("--cluster", cluster, "Cluster name (default: the configured cluster)")
+      .flag("--force", request.force, "Do not ask for confirmation")
       .rest(rest);
   arguments.parse(std::move(words));
   if (rest.empty()) rest.emplace_back("list");
@@ -327,12 +334,13 @@ int run_hba(Context& context, Words words) {
   if (request.step != "list" && request.step != "add" && request.step != "remove")
     arguments.fail_choice("'{list|add|remove}'", request.step, "'list', 'add', 'remove'");
   const auto cluster_name = context.cluster_name(cluster);
-  // The cluster's name may stand before the line, as with other commands, unless it could be a number or begin a line.
+  // As with other commands, the cluster's name may precede the line, unless the name could be a line number or the
+  // first word of a line.
   if (rest.size() > 1 && rest[1] == cluster_name && !is_line_number(rest[1]) && rest[1] != "local" && rest[1] != "host")
     rest.erase(rest.begin() + 1);
   request.line = fmt::format("{}", fmt::join(rest.begin() + 1, rest.end(), " "));
   if ((request.first && request.before) || ((request.first || request.before) && !request.adds()))
-    arguments.fail("Only `add` takes a place: either --first or --before.");
+    arguments.fail("--first and --before apply only to `add`, and cannot be used together.");
   if (request.step == "list") return list_hba(context, request.line.empty() ? cluster_name : request.line);
   if (request.line.empty()) arguments.fail("Missing argument 'LINE'.");
   if (request.adds()) check_new_hba_line(arguments, request.line);

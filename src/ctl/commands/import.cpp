@@ -1,4 +1,4 @@
-// import: from any PostgreSQL into this cluster by logical replication, with a short pause and a way back.
+// import: migrates from any PostgreSQL into this cluster by logical replication, with a short cutover and a rollback.
 #include <unistd.h>
 
 #include "ctl/asking/input.hpp"
@@ -28,25 +28,29 @@ struct SourceOptions {
 void declare_trust(Arguments& arguments, Words& trusted_roles, bool& keeps_hba) {
   arguments
       .option("--trust-functions-of", trusted_roles,
-              "Let this role's functions run as a superuser where PostgreSQL cannot avoid it; may be repeated", "ROLE")
+              "Allow this role's functions to run as a superuser where PostgreSQL cannot avoid it; can be repeated",
+              "ROLE")
       .flag("--keep-hba", keeps_hba,
-            "Neither copy nor compare pg_hba, although one side may admit clients that the other rejects");
+            "Do not copy or compare pg_hba, even though one side may then admit clients that the other rejects");
 }
 
 void declare_source(Arguments& arguments, SourceOptions& options) {
   arguments
-      .option("--from", options.from, "The source, as in 'host=old.example.com user=mover', without a password",
+      .option("--from", options.from,
+              "Connection string of the source, without a password, such as 'host=old.example.com user=mover'",
               "STRING")
       .option("--password-file", options.password_file,
-              "Its password. Use - for stdin. [default: PGPASSWORD, or it is asked for]", "FILENAME")
+              "File with the source's password; - reads standard input (default: PGPASSWORD, or prompt)", "FILENAME")
       .option("--offer", options.offer_file,
-              "In place of --from: what `import offer` has printed in another Matriarch cluster. Use - for stdin.",
+              "Instead of --from: file with the output of `import offer` in another Matriarch cluster; - reads "
+              "standard input",
               "FILENAME")
-      .option("--database", options.import.databases, "Only this database; may be repeated [default: all]", "NAME")
+      .option("--database", options.import.databases, "Import only this database; can be repeated (default: all)",
+              "NAME")
       .option("--leave-out", options.import.left_out,
-              "This role comes along as a name only, without its login and rights; may be repeated", "ROLE")
+              "Create this role as a name only, without LOGIN or its privileges; can be repeated", "ROLE")
       .flag("--full-identity", options.import.allows_full_identity,
-            "Give small tables without a primary key REPLICA IDENTITY FULL, until the import ends");
+            "Set REPLICA IDENTITY FULL on small tables without a primary key, until the import ends");
   declare_trust(arguments, options.import.trusted_roles, options.import.keeps_hba);
 }
 
@@ -57,14 +61,14 @@ std::string source_in(const Arguments& arguments, const SourceOptions& options) 
   return *source;
 }
 
-// Completes the options by `import.source`.
+// Fills in `import.source` from --from or --offer.
 void read_source(Context& context, const Arguments& arguments, SourceOptions& options) {
   if (!options.offer_file) return void(options.import.source = source_in(arguments, options));
-  if (options.from || options.password_file) arguments.fail("--offer takes the place of --from and --password-file");
+  if (options.from || options.password_file) arguments.fail("--offer cannot be used with --from or --password-file");
   const auto& offer = options.offer.emplace(model::decode<operations::SourceOffer>(
       model::read_json_object(read_input(*options.offer_file, context.streams().in, kLongestConfiguration))));
   const auto source = operations::source_from_offer(offer);
-  if (!source) throw Failure{*options.offer_file + " is not what `import offer` prints"};
+  if (!source) throw Failure{*options.offer_file + " does not contain the output of `import offer`"};
   options.import.source = *source;
   options.import.is_cluster = true;
 }
@@ -74,7 +78,7 @@ std::string password_of_source(Context& context, const SourceOptions& options) {
   if (const auto given = context.environment().find("PGPASSWORD"); given != context.environment().end())
     return given->second;
   const bool is_typed = context.streams().owns_process && ::isatty(STDIN_FILENO) != 0;
-  return is_typed ? context.prompt().secret("Password of the source") : "";
+  return is_typed ? context.prompt().secret("Password for the source") : "";
 }
 
 std::string secret_of_source(Context& context, const SourceOptions& options) {
@@ -92,61 +96,65 @@ Operation checked_import(Context& context, Console& console, const SourceOptions
   return console.check(std::move(operation));
 }
 
-// Says where the import has come to rest, and what can be done next.
+// Prints the state in which the import is waiting, and the commands that can follow.
 int report_import(Console& console, const Operation& operation) {
   const int code = console.exit_code(operation);
   if (operation.offers.empty()) return code;
   const auto& import = std::get<Import>(operation.kind);
-  console.say(fmt::format("Now {}.", operation.doing));
+  console.say(fmt::format("Current state: {}.", operation.doing));
   for (const std::string& trouble : {import.stalled, import.strays}) {
     if (!trouble.empty()) console.say("Warning: " + trouble);
   }
-  for (auto offer = operation.offers.rbegin(); offer != operation.offers.rend(); ++offer)  // the way back comes last
+  for (auto offer = operation.offers.rbegin(); offer != operation.offers.rend(); ++offer)  // lists the rollback last
     console.say(fmt::format("  {{matriarch}} {}    ({})", offer->first, offer->second));
   return code;
 }
 
-// A script must not go on to the cut.
+// Fails if the import was abandoned, so that a script does not proceed to the cutover.
 int report_start(Console& console, const Operation& operation) {
   const int code = report_import(console, operation);
-  if (operation.goes_back()) throw Failure{"the import was abandoned meanwhile"};
+  if (operation.goes_back()) throw Failure{"the import has been abandoned in the meantime"};
   return code;
 }
 
-// For the question before this cluster is opened. Empty if the import compares the rules, or the operator has declined.
+// A warning for the prompts that precede making this cluster writable. Empty if the import compares the pg_hba rules,
+// or the operator has passed --keep-hba.
 std::string unknown_hba(const Import& import) {
   if (import.reads_hba || import.keeps_hba) return {};
   return "The source's pg_hba cannot be read, so this cluster may admit clients that the source rejects. ";
 }
 
 std::string question_at_start(const Import& import) {
-  return fmt::format("{}{}Begin the import?",
-                     import.has_unlimited_slots
-                         ? "The source has no max_slot_wal_keep_size, so the import's slots can fill its disk. "
-                         : "",
-                     unknown_hba(import));
+  return fmt::format(
+      "{}{}Start the import?",
+      import.has_unlimited_slots
+          ? "max_slot_wal_keep_size is not set on the source, so the import's replication slots can fill its disk. "
+          : "",
+      unknown_hba(import));
 }
 
 int start_import(Context& context, Console& console, const SourceOptions& options, bool force) {
   if (const auto found = console.find("import"); found && found->state != operations::State::kEnded) {
     const std::string& source = std::get<Import>(found->kind).source;
     if (options.import.source != source && options.is_given())
-      throw Failure{"an import from " + source + " is under way"};
-    if (found->goes_back()) throw Failure{console.in_words("the import is being abandoned: {matriarch} import back")};
+      throw Failure{"an import from " + source + " is already in progress"};
+    if (found->goes_back())
+      throw Failure{console.in_words("the import is being abandoned. To complete that, run: {matriarch} import back")};
     if (context.is_dry_run()) return console.plan(*found, {});
     operations::Unwritten unwritten;
     if (operations::needs_command(*found)) {
       if (!options.is_given())
-        throw Failure{"this cluster does not have the source's password yet: repeat the whole command"};
+        throw Failure{
+            "this cluster does not have the source's password yet. Repeat the original command, with all its options"};
       unwritten.secret = secret_of_source(context, options);
     } else if (options.is_given() || options.import.jobs != Import().jobs) {
       console.say(
-          "The import goes on with the password and the options with which it was begun. Only --trust-functions-of can "
+          "The import continues with the password and options that it was started with. Only --trust-functions-of can "
           "be added.");
     }
     return report_start(console, console.pass_on({.trusted_roles = options.import.trusted_roles}, unwritten));
   }
-  if (!options.is_given()) throw Failure{"no import is under way. To begin one, name the source with --from"};
+  if (!options.is_given()) throw Failure{"no import is in progress. To start one, specify the source with --from"};
   Operation operation = checked_import(context, console, options, context.is_dry_run());
   if (operation.state != operations::State::kRunning) return console.exit_code(operation);
   if (!force && !context.prompt().confirm(question_at_start(std::get<Import>(operation.kind)))) throw Aborted{};
@@ -155,8 +163,9 @@ int start_import(Context& context, Console& console, const SourceOptions& option
 
 std::string question_for(const Import& import, const Word& word) {
   if (word.finishes) {
-    return fmt::format("End the import? From then on {} falls behind, and there is no way back to it.",
-                       title_of(other(import.open)));
+    return fmt::format(
+        "Finish the import? Replication to {} will stop, and you will no longer be able to switch to it.",
+        title_of(other(import.open)));
   }
   if (word.what == Word::What::kRollback && !import.was_cut)
     return word.without_source ? "Abandon the import?" : "Abandon the import, and drop the copy in this cluster?";
@@ -165,17 +174,17 @@ std::string question_for(const Import& import, const Word& word) {
                                     ? ""
                                     : fmt::format("All rows of {} on {} will be replaced. ",
                                                   fmt::join(word.copy_anew, ", "), title_of(other(import.open)));
-  return fmt::format("{}{}Compare both sides, and then close {} and open {}?{}",
+  return fmt::format("{0}{1}Compare both sides, and then cut over from {2} to {3}?{4}",
                      word.keeps_hba ? "" : unknown_hba(import), replacing, title_of(import.open),
-                     title_of(other(import.open)), is_final ? " There will be no way back." : "");
+                     title_of(other(import.open)), is_final ? " A rollback will not be possible." : "");
 }
 
-// `wanted` is the side that is to be open afterwards.
+// `wanted` is the side that should be writable afterwards.
 int pass_on_to_import(Context& context, const Word& word, std::optional<Side> wanted, bool force) {
   Console console(context, context.cluster_name(std::nullopt));
   return console.carry_out([&] {
     const auto found = console.find("import");
-    if (!found || found->state == operations::State::kEnded) throw Failure{"no import is under way"};
+    if (!found || found->state == operations::State::kEnded) throw Failure{"no import is in progress"};
     if (context.is_dry_run()) return console.plan(*found, word);
     const auto& before = std::get<Import>(found->kind);
     const bool does_nothing = before.was_cut ? wanted == before.open : word.finishes.has_value();
@@ -183,7 +192,8 @@ int pass_on_to_import(Context& context, const Word& word, std::optional<Side> wa
     const Operation operation = console.pass_on(word);
     const auto& import = std::get<Import>(operation.kind);
     const int code = report_import(console, operation);
-    if (wanted && wanted != import.open) throw Failure{"there was no cut:\n" + console.in_words(import.no_cut)};
+    if (wanted && wanted != import.open)
+      throw Failure{"the cutover did not take place:\n" + console.in_words(import.no_cut)};
     return code;
   });
 }
@@ -191,17 +201,16 @@ int pass_on_to_import(Context& context, const Word& word, std::optional<Side> wa
 void declare_cut(Arguments& arguments, Word& word) {
   arguments
       .option("--copy-anew", word.copy_anew,
-              "Empty this table on the closed side, and copy it again before the comparison; may be repeated",
+              "Truncate this table on the inactive side, and copy it again before the comparison; can be repeated",
               "DATABASE.SCHEMA.TABLE")
       .option("--without-standby", word.without_standbys,
-              "Do not wait until this standby of the open side has replayed the closing, as for a delayed one. By "
-              "its application_name, address or slot; may be repeated",
+              "Do not wait for this standby of the writable side during the cutover, for example a delayed one. Give "
+              "its application_name, address or slot; can be repeated",
               "NAME");
-  arguments.option(
-      "--move-clients", word.move_clients,
-      "A line of shell that the primary runs while both sides are closed, with MATRIARCH_CLIENTS_TO set to "
-      "target or source. It is kept for later cuts; '' takes it away",
-      "COMMAND");
+  arguments.option("--move-clients", word.move_clients,
+                   "Shell command that redirects the applications. The primary runs it while both sides are blocked, "
+                   "with MATRIARCH_CLIENTS_TO set to target or source. It is saved for later cutovers; '' removes it",
+                   "COMMAND");
   declare_trust(arguments, word.trusted_roles, word.keeps_hba);
 }
 
@@ -212,7 +221,9 @@ int run_import_offer(Context& context, Words words) {
   const std::string cluster = context.cluster_name(std::nullopt);
   const model::Settings& settings = context.settings();
   if (settings.postgresql.superuser.password.empty())
-    throw Failure{"this needs the superuser's password from a node's file: run it on a member with data, as root"};
+    throw Failure{
+        "this command needs the superuser's password from a node's configuration file. Run it as root on a member that "
+        "runs PostgreSQL"};
   operations::SourceOffer offer{.password = settings.postgresql.superuser.password,
                                 .cluster = model::address_of(*context.read(cluster), cluster),
                                 .superuser = settings.postgresql.superuser.username,
@@ -243,7 +254,7 @@ int run_import_check(Context& context, Words words) {
     console.require_free_lane();
     const Operation operation = checked_import(context, console, options, false);
     if (operation.state != operations::State::kRunning) return console.exit_code(operation);
-    return console.say("Nothing is in the way."), 0;
+    return console.say("No blocking problems found."), 0;
   });
 }
 
@@ -253,14 +264,14 @@ int run_import_start(Context& context, Words words) {
   Arguments arguments(context);
   declare_source(arguments, options);
   std::optional<std::string> jobs;
-  arguments.option("--jobs", jobs, "How many tables are read, or indexes built, at a time [default: 4]", "INTEGER")
-      .flag("--force", force, "Do not ask")
+  arguments.option("--jobs", jobs, "Number of tables to copy, or indexes to build, in parallel (default: 4)", "INTEGER")
+      .flag("--force", force, "Do not ask for confirmation")
       .parse(std::move(words));
   const std::int64_t number = jobs ? model::parse_integer(*jobs).value_or(0) : options.import.jobs;
-  if (number < 1 || number > kMostJobs) arguments.fail(fmt::format("--jobs takes a number from 1 to {}.", kMostJobs));
+  if (number < 1 || number > kMostJobs) arguments.fail(fmt::format("--jobs must be a number from 1 to {}.", kMostJobs));
   options.import.jobs = static_cast<int>(number);
   if ((options.password_file == "-" || options.offer_file == "-") && !force && !context.is_dry_run())
-    arguments.fail("With stdin in use nothing can be asked: add --force.");
+    arguments.fail("Cannot ask for confirmation while reading from standard input. Add --force.");
   if (options.is_given()) read_source(context, arguments, options);
   Console console(context, context.cluster_name(std::nullopt));
   return console.carry_out([&] { return start_import(context, console, options, force); });
@@ -271,8 +282,10 @@ int run_import_cut(Context& context, Words words) {
   bool force = false;
   Arguments arguments(context);
   declare_cut(arguments, word);
-  arguments.flag("--without-way-back", word.without_way_back, "The source does not follow this cluster afterwards")
-      .flag("--force", force, "Do not ask")
+  arguments
+      .flag("--without-way-back", word.without_way_back,
+            "Do not replicate back to the source after the cutover, which rules out a rollback")
+      .flag("--force", force, "Do not ask for confirmation")
       .parse(std::move(words));
   return pass_on_to_import(context, word, Side::kTarget, force);
 }
@@ -283,8 +296,10 @@ int run_import_back(Context& context, Words words) {
   Arguments arguments(context);
   declare_cut(arguments, word);
   arguments
-      .flag("--without-source", word.without_source, "Before the first cut: the source is gone, and the copy stays")
-      .flag("--force", force, "Do not ask")
+      .flag("--without-source", word.without_source,
+            "Before the first cutover: abandon the import without contacting the source, which is gone, and keep the "
+            "copy")
+      .flag("--force", force, "Do not ask for confirmation")
       .parse(std::move(words));
   return pass_on_to_import(context, word, Side::kSource, force);
 }
@@ -293,8 +308,9 @@ int run_import_finish(Context& context, Words words) {
   Word word{.finishes = true};
   bool force = false;
   Arguments arguments(context);
-  arguments.flag("--without-source", word.without_source, "The source is gone for good")
-      .flag("--force", force, "Do not ask")
+  arguments
+      .flag("--without-source", word.without_source, "Finish without contacting the source, which is permanently gone")
+      .flag("--force", force, "Do not ask for confirmation")
       .parse(std::move(words));
   return pass_on_to_import(context, word, std::nullopt, force);
 }

@@ -56,7 +56,7 @@ int follow_change(Context& context, Tally& tally, const std::string& cluster_nam
       return 0;
     }
   }
-  throw Failure{fmt::format("the cluster is not {} after {} s; it goes on, watch it with `list`", change.done,
+  throw Failure{fmt::format("the cluster is not yet {} after {} s. The change continues; watch it with `list`", change.done,
                             std::chrono::duration_cast<std::chrono::seconds>(change.timeout).count()), 4};
 }
 
@@ -100,11 +100,11 @@ int run_demote_cluster(Context& context, Words words) {
   std::optional<std::string> host, port, restore_command, slot, timeout;
   Words names;
   Tally tally(context);
-  Arguments arguments(context, "[CLUSTER_NAME]", "Demote cluster to a standby cluster");
-  arguments.option("--host", host, "Address of the remote node").option("--port", port, "Port of the remote node", "INTEGER")
-      .option("--restore-command", restore_command, "Command to restore WAL records from the remote primary")
-      .option("--primary-slot-name", slot, "Name of the slot on the remote node to use for replication")
-      .option("--timeout", timeout, "Give up waiting after that time").flag("--force", change.force, "Do not ask for confirmation at any point").rest(names);
+  Arguments arguments(context, "[CLUSTER_NAME]", "Turn this cluster into a standby cluster");
+  arguments.option("--host", host, "Host of the remote primary").option("--port", port, "Port of the remote primary", "INTEGER")
+      .option("--restore-command", restore_command, "Command that fetches the remote primary's WAL from an archive")
+      .option("--primary-slot-name", slot, "Replication slot to use on the remote primary")
+      .option("--timeout", timeout, "How long to wait for the change to complete (default: no limit)").flag("--force", change.force, "Do not ask for confirmation").rest(names);
   arguments.parse(std::move(words));
   change.timeout = duration_of(arguments, "--timeout", timeout, 0ms);
   json::object section;
@@ -142,16 +142,16 @@ int run_promote_cluster(Context& context, Words words) {
   std::optional<std::string> timeout;
   Words names;
   Tally tally(context);
-  Arguments arguments(context, "[CLUSTER_NAME]", "Promote cluster, make it run standalone");
+  Arguments arguments(context, "[CLUSTER_NAME]", "Promote a standby cluster, so that it accepts writes");
   bool accepts_loss = false;
-  arguments.flag("--accept-loss", accepts_loss, "Go on although the other site takes writes, or has commits that this one lacks").option("--timeout", timeout, "Give up waiting after that time").flag("--force", change.force, "Do not ask for confirmation at any point").rest(names);
+  arguments.flag("--accept-loss", accepts_loss, "Proceed even though the other site accepts writes, or has commits that this site lacks").option("--timeout", timeout, "How long to wait for the change to complete (default: no limit)").flag("--force", change.force, "Do not ask for confirmation").rest(names);
   arguments.parse(std::move(words));
   change.timeout = duration_of(arguments, "--timeout", timeout, 0ms);
   const auto cluster_name = context.cluster_in(names);
   const auto make_patch = [&](const model::Cluster& cluster) {
     const json::object dynamic = cluster.configuration();
     const std::string loss = client::SiteGuard(context, cluster_name, addresses_in(model::object_at(dynamic, "standby_cluster"))).loss_of_promotion();
-    if (!loss.empty() && !accepts_loss) throw Failure{loss + "\nNothing was changed. To promote this site all the same, add --accept-loss"};
+    if (!loss.empty() && !accepts_loss) throw Failure{loss + "\nNothing was changed. To promote this site anyway, add --accept-loss"};
     if (!loss.empty()) fmt::print(context.streams().err, "Warning: {}\n", loss);
     json::object patch{{"standby_cluster", nullptr}};
     if (model::other_site_in(dynamic).exists()) patch["matriarch"].emplace_object()["other_site"] = {{"closed", nullptr}, {"promote_from", nullptr}};

@@ -41,7 +41,8 @@ std::optional<model::WallTime> moment_of_log(const Context& context, const Argum
   return written ? written->at : context.wall_now();
 }
 
-// Also those that are away: their logs are missed, or can still be read.
+// Includes the members that are absent from the store: their logs may still be readable, and otherwise the user is told
+// that they are missing.
 WaysToLogs members_with_logs(const Context& context, const std::string& cluster_name, const model::Cluster& cluster) {
   WaysToLogs ways;
   if (cluster_name == context.settings().scope && !context.settings().postgresql.data_dir.empty())
@@ -54,12 +55,12 @@ WaysToLogs members_with_logs(const Context& context, const std::string& cluster_
 }
 
 std::string why_no_log(const net::HttpResponse& response) {
-  if (response.status == 401) return "it needs an admin's login: run this as root or postgres on a node";
+  if (response.status == 401) return "admin credentials are required: run this command on a node, as root or postgres";
   if (response.status == 501) return "it runs Patroni, or an earlier version of Matriarch";
   return model::on_one_line(response.body);
 }
 
-// While the agent of this host does not answer, its files are read here.
+// If this host's agent does not respond, its log files are read directly.
 model::Result<client::PageOfLog> ask_for_log(Context& context, bool is_of_this_host, const WayToLog& way,
                                              const model::LogQuestion& question) {
   const auto response = context.call({.api_url = way.api_url,
@@ -101,19 +102,20 @@ int run_logs(Context& context, Words words) {
   bool follow = false;
   std::optional<std::string> since_text, until_text;
   Arguments arguments(context, "[CLUSTER_NAME]",
-                      "PostgreSQL's log of all members, merged by time. It needs an admin's login");
-  arguments.option("--since", since_text, "From then on, as in 2h, 03:10 or '2030-03-04 03:10 UTC'", "TIME")
-      .option("--until", until_text, "Up to then", "TIME")
-      .flag("--follow", follow, "Go on with new lines. Without --since it begins a minute ago")
-      .option("--member", only, "Only this member; may be repeated", "NAME")
+                      "Show the PostgreSQL logs of all members, merged by time. Requires admin credentials");
+  arguments
+      .option("--since", since_text, "Start at this time, such as 2h (ago), 03:10 or '2030-03-04 03:10 UTC'", "TIME")
+      .option("--until", until_text, "End at this time", "TIME")
+      .flag("--follow", follow, "Keep printing new lines; without --since, start one minute ago")
+      .option("--member", only, "Show only this member; can be repeated", "NAME")
       .rest(names)
       .parse(std::move(words));
   arguments.allow_at_most(1, names);
-  if (follow && until_text) arguments.fail("--follow does not go with --until");
+  if (follow && until_text) arguments.fail("--follow cannot be used with --until");
   if (follow && !since_text) since_text = "1min";
   const auto since = moment_of_log(context, arguments, "--since", since_text);
   if (since > context.wall_now())
-    arguments.fail("Invalid value for '--since': that is in the future. Name the day too.");
+    arguments.fail("Invalid value for '--since': that time is in the future. Include the date.");
   const auto until = moment_of_log(context, arguments, "--until", until_text);
   const std::string cluster_name = context.cluster_in(names), last_stamp = until ? system::log_stamp(*until) : "";
 
@@ -121,7 +123,7 @@ int run_logs(Context& context, Words words) {
   if (!sources.store_error.empty()) context.warn("{}", sources.store_error);
   WaysToLogs ways = members_with_logs(context, cluster_name, sources.cluster);
   for (const std::string& name : only) {
-    if (!ways.contains(name)) throw Failure{fmt::format("{} is no member of {}", name, cluster_name)};
+    if (!ways.contains(name)) throw Failure{fmt::format("{} is not a member of {}", name, cluster_name)};
   }
   client::MergedLogs logs(since ? model::format_timestamp(*since) : "",
                           [&](const std::string& text) { context.warn("{}", text); });
@@ -138,7 +140,7 @@ int run_logs(Context& context, Words words) {
       return context.result().good();
     });
     if (!context.result().flush()) throw Aborted{};
-    if (!follow && answered == 0) throw Failure{"no member's log could be read"};
+    if (!follow && answered == 0) throw Failure{"could not read the log of any member"};
     if (!follow) return 0;
     context.sleep_for(std::chrono::seconds(1));
     if (const auto view = context.try_read(cluster_name)) ways = members_with_logs(context, cluster_name, **view);

@@ -67,7 +67,7 @@ json::object version_row(const std::string& name, const CallResult& answer) {
   const auto said = checks::read_answer(document, {});
   json::object row{{"name", name}, {"agent", nullptr}, {"agent_version", or_null(said.version)}, {"postgres_version", nullptr}, {"error", nullptr}};
   if (said.there) row["agent"] = said.is_matriarch ? "matriarch" : "patroni";
-  else row["error"] = answer ? "the answer is not a status document" : answer.error().what;
+  else row["error"] = answer ? "the response is not a status document" : answer.error().what;
   if (said.server_version > 0) row["postgres_version"] = postgres_version(said.server_version);
   row["matriarch_version"] = or_null(model::text_at(model::object_at(document, "matriarch"), "version"));
   return row;
@@ -77,7 +77,7 @@ std::string version_line(const std::string& name, const CallResult& answer, bool
   if (!answer) return fmt::format("{}: failed to get version: {}", name, answer.error().what);
   const auto document = object_in(answer);
   const auto* version = model::find_by_path(document, "patroni.version");
-  if (!version) return fmt::format("{}: failed to get version: the answer names none", name);
+  if (!version) return fmt::format("{}: failed to get version: the response contains no version", name);
   const std::string ours = shows_own ? model::text_at(model::object_at(document, "matriarch"), "version") : "";
   std::string line = ours.empty() ? fmt::format("{}: Patroni {}", name, cell_text(*version)) : fmt::format("{}: Matriarch {}", name, ours);
   if (const auto server = model::field_at<std::int64_t>(document, "server_version"); server > 0) line += " PostgreSQL " + postgres_version(server);
@@ -111,9 +111,9 @@ int run_list(Context& context, Words words) {
   Words names;
   Watch watch;
   Arguments arguments(context, "[CLUSTER_NAMES]...", "List the members of a cluster");
-  arguments.flag("-e,--extended", options.extended, "Show some extra information")
-      .option("--site", options.site, "Only the members of this site")
-      .flag("-t,--timestamp", timestamp, "Print timestamp")
+  arguments.flag("-e,--extended", options.extended, "Show additional columns")
+      .option("--site", options.site, "Show only the members in this site")
+      .flag("-t,--timestamp", timestamp, "Print a timestamp before the list")
       .option("-f,--format", format, "Output format: pretty, tsv, json, yaml, yml");
   watch.add_to(arguments);
   arguments.rest(names).parse(std::move(words));
@@ -125,7 +125,7 @@ int run_list(Context& context, Words words) {
 int run_topology(Context& context, Words words) {
   Words names;
   Watch watch;
-  Arguments arguments(context, "[CLUSTER_NAMES]...", "Prints ASCII topology for given cluster");
+  Arguments arguments(context, "[CLUSTER_NAMES]...", "Show the replication topology as a tree");
   watch.add_to(arguments);
   arguments.rest(names).parse(std::move(words));
   watch.check(arguments);
@@ -138,7 +138,7 @@ int run_topology(Context& context, Words words) {
 int run_history(Context& context, Words words) {
   std::optional<std::string> format;
   Words names;
-  Arguments arguments(context, "[CLUSTER_NAME]", "Show the history of failovers/switchovers");
+  Arguments arguments(context, "[CLUSTER_NAME]", "Show the history of failovers and switchovers");
   arguments.option("-f,--format", format, "Output format: pretty, tsv, json, yaml, yml").rest(names);
   arguments.parse(std::move(words));
   arguments.allow_at_most(1, names);
@@ -157,7 +157,7 @@ int run_history(Context& context, Words words) {
 
 int run_version(Context& context, Words words) {
   Words names;
-  Arguments arguments(context, "[CLUSTER_NAME] [MEMBER_NAMES]...", "Output version of this program or a running instance");
+  Arguments arguments(context, "[CLUSTER_NAME] [MEMBER_NAMES]...", "Show the version of this program and, if a cluster is named, of its members");
   arguments.rest(names).parse(std::move(words));
   if (!names.empty()) {
     const auto cluster_name = require_cluster(context, arguments, names);

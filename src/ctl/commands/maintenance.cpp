@@ -38,8 +38,8 @@ int show(Context& context, Tally& tally, const model::Cluster& cluster) {
 // A Patroni node would go on looking after its server.
 void require_matriarch(Context& context, const model::Member& member) {
   const auto answer = context.call({.api_url = member.api_url, .endpoint = "patroni", .timeout = kProbe});
-  if (!answer) throw Failure{fmt::format("{} does not answer ({}): nobody there would leave its PostgreSQL alone, or touch it", member.name, answer.error().what)};
-  if (!object_in(answer).contains("matriarch")) throw Failure{fmt::format("{} runs Patroni, which knows no maintenance of one member", member.name)};
+  if (!answer) throw Failure{fmt::format("cannot put {} in maintenance, because its agent does not respond ({})", member.name, answer.error().what)};
+  if (!object_in(answer).contains("matriarch")) throw Failure{fmt::format("{} runs Patroni, which has no maintenance mode for a single member", member.name)};
 }
 
 int set_maintenance(Context& context, Tally& tally, const std::string& cluster_name, const std::string& name, const std::optional<json::object>& note) {
@@ -50,7 +50,7 @@ int set_maintenance(Context& context, Tally& tally, const std::string& cluster_n
     const auto* member = cluster->find(model::MemberName(name));
     if (!member) throw Failure{fmt::format("there is no member {} in cluster {}", name, cluster_name)};
     if (cluster->is_led_by(member->name)) {
-      throw Failure{fmt::format("{0} is the leader: hand over first, with `{1} switchover {2} --leader {0}`", name, context.invocation(), cluster_name)};
+      throw Failure{fmt::format("{0} is the primary. Switch over first, with `{1} switchover {2} --leader {0}`", name, context.invocation(), cluster_name)};
     }
     require_matriarch(context, *member);
   }
@@ -66,8 +66,8 @@ int set_maintenance(Context& context, Tally& tally, const std::string& cluster_n
       fmt::print(context.out(), "Failed: {}\n", describe(*sent));
       return 1;
     }
-    if (note) fmt::print(context.out(), "Success: {} is in maintenance: it does not lead, confirms no commits, and what you stop there stays stopped\n", name);
-    else fmt::print(context.out(), "Success: {} takes part again\n", name);
+    if (note) fmt::print(context.out(), "Success: {} is in maintenance. It will not be promoted, commits do not wait for it, and PostgreSQL stays stopped if you stop it\n", name);
+    else fmt::print(context.out(), "Success: {} is no longer in maintenance\n", name);
     return 0;
   }
   throw Failure{"Can not find accessible cluster member"};
@@ -80,7 +80,7 @@ int run_maintenance(Context& context, Words words) {
   AnnouncedMaintenance announced;
   Tally tally(context);
   Arguments arguments(context, "[CLUSTER_NAME] [MEMBER_NAME {on|off}]",
-                      "Work on one member while the others go on: its PostgreSQL is not started, it is not promoted, commits do not wait for it. Without a member: who is in maintenance");
+                      "Put one member in maintenance: its PostgreSQL is not started or promoted automatically, and commits do not wait for it.\n  Without MEMBER_NAME, list the members in maintenance");
   arguments.rest(names);
   announced.add_to(arguments);
   arguments.parse(std::move(words));

@@ -1,4 +1,4 @@
-// migrate check, move, back and finish: this host changes between Patroni and Matriarch.
+// migrate check, move, back and finish: switch this host between Patroni and Matriarch.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -31,8 +31,9 @@ void print_remarks(Context& context, const Remarks& remarks, Remark::Weight leas
 int migrate_to(Software to, Context& context, Words words) {
   std::optional<std::string> wanted, timeout;
   Arguments arguments(context);
-  arguments.option("--unit", wanted, "Which of several units of Patroni on this host", "NAME")
-      .option("--timeout", timeout, "How long to wait for the turn, and again for the cluster (default 15min)",
+  arguments.option("--unit", wanted, "Patroni's systemd unit, if this host has several", "NAME")
+      .option("--timeout", timeout,
+              "How long to wait for other hosts to finish, and then for the cluster to become healthy (default: 15min)",
               "DURATION");
   arguments.parse(std::move(words));
   const model::Milliseconds patience = duration_of(arguments, "--timeout", timeout, 15min);
@@ -68,8 +69,9 @@ boost::json::object check_json(Context& context, const PatroniUnit& unit, const 
 int run_migrate_check(Context& context, Words words) {
   std::optional<std::string> wanted;
   Arguments arguments(context, "",
-                      "Check this host's running Patroni, and print the plan. Exit code: 0 it can move, 1 not");
-  arguments.option("--unit", wanted, "Which of several units of Patroni on this host", "NAME");
+                      "Check whether this host's running Patroni can be migrated, and print the plan.\n  Exit code: 0 "
+                      "ready, 1 not ready");
+  arguments.option("--unit", wanted, "Patroni's systemd unit, if this host has several", "NAME");
   arguments.parse(std::move(words));
   context.require_root();
   const PatroniUnit unit = setup::enter_unit(wanted);
@@ -83,13 +85,14 @@ int run_migrate_check(Context& context, Words words) {
   else
     print_remarks(context, remarks, Remark::Weight::kFact);
   if (setup::has_obstacle(remarks)) {
-    fmt::print(context.out(), "\nMend what is marked STOP, and check again.\n");
+    fmt::print(context.out(), "\nFix the problems marked STOP, and run the check again.\n");
     return 1;
   }
   fmt::print(context.out(), "\n{}\n",
              plan.empty()
-                 ? "Every member runs Matriarch. See what the cluster can have now: matriarch doctor"
-                 : "The plan: `matriarch migrate move` on each of these hosts. `matriarch migrate back` undoes it.");
+                 ? "Every member runs Matriarch. To see which features you can now enable, run: matriarch doctor"
+                 : "Plan: run `matriarch migrate move` on each of these hosts, in this order. `matriarch migrate back` "
+                   "undoes it.");
   int number = 0;
   for (const std::string& name : plan)
     fmt::print(context.out(), "  {}. {}: {}\n", ++number, name, setup::what_happens_to(*facts, name));

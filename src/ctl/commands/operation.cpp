@@ -1,4 +1,4 @@
-// operation: shows the long operation of the cluster, follows it, stops it and lets it go on.
+// operation: shows, follows, stops or resumes the cluster's operation.
 #include "checks/operation.hpp"
 #include "checks/advice.hpp"
 #include "ctl/console.hpp"
@@ -11,7 +11,7 @@ namespace {
 
 using operations::Lane;
 
-// Backups have a lane of their own. It is chosen only if a backup is the one operation under way.
+// Backups have a lane of their own. That lane is chosen only if a backup is the only operation in progress.
 Lane lane_in_use(Context& context, const std::string& cluster) {
   const auto view = context.read(cluster);
   const auto is_busy = [&](Lane lane) {
@@ -25,7 +25,7 @@ void show_operation(Context& context, const std::string& cluster, const std::opt
   document["operation"] = operation ? boost::json::value(operations::operation_document(*operation, 0)) : nullptr;
   if (context.answers_in_json()) return context.print_json(document);
   if (!operation) {
-    context.out() << "No operation is under way.\n";
+    context.out() << "No operation is in progress.\n";
     return;
   }
   const checks::OperationNote note = checks::read_operation(operations::write_record(*operation));
@@ -40,8 +40,8 @@ void show_operation(Context& context, const std::string& cluster, const std::opt
   context.out() << fmt::format("{}\n", fmt::join(lines, "\n"));
 }
 
-// Waits up to 30 s until this member runs no step. Returns "" once it runs none, else what it still does or why that is
-// not known.
+// Waits up to 30 s for this member to finish its step. Returns "" if it has, and otherwise what it is still doing or
+// why that is unknown.
 std::string await_end_of_step(Context& context, Console& console, const std::string& name, const std::string& api_url) {
   using namespace std::chrono_literals;
   std::string doing, told;
@@ -50,7 +50,8 @@ std::string await_end_of_step(Context& context, Console& console, const std::str
                                       .method = "POST",
                                       .endpoint = "matriarch/steps/progress",
                                       .body = fmt::format(R"({{"id":"{}"}})", operations::kStepUnderWay)});
-    if (answer && (answer->status == 404 || answer->status == 501)) return "only this version of Matriarch ends a step";
+    if (answer && (answer->status == 404 || answer->status == 501))
+      return "its version of Matriarch cannot abort a step";
     const auto news = object_if_ok(answer);
     doing = news ? model::text_at(*news, "progress") : describe(answer);
     if (doing.empty()) break;
@@ -65,7 +66,7 @@ void await_end_of_steps(Context& context, Console& console, const Operation& ope
     if (const std::string doubt = await_end_of_step(context, console, name, api_url); !doubt.empty())
       doubts += fmt::format("\n  {}: {}", name, doubt);
   }
-  if (!doubts.empty()) throw Failure{"the operation is stopped, but a step may still run:" + doubts};
+  if (!doubts.empty()) throw Failure{"the operation was stopped, but a step may still be running:" + doubts};
 }
 
 }  // namespace
@@ -73,21 +74,19 @@ void await_end_of_steps(Context& context, Console& console, const Operation& ope
 int run_operation(Context& context, Words words) {
   Words actions;
   bool now = false;
-  Arguments arguments(
-      context, "[show|follow|stop|resume|tables]",
-      "The restore, upgrade, rolling restart, rotation, move of the store or backup that is under way\n\nCommands:\n"
-      "  show    Its steps, and how far it is (the default)\n"
-      "  follow  Print what it does until it ends; the exit code is that of its own command\n"
-      "  stop    Ask the members for nothing more. What they are doing, they finish, unless --now\n"
-      "  resume  Let one that has stopped go on, and follow it\n"
-      "  tables  Print what each kind does, as Markdown");
+  Arguments arguments(context, "[show|follow|stop|resume|tables]",
+                      "Manage the operation in progress: a restore, upgrade, rolling restart, rotation, store move or "
+                      "backup\n\nCommands:\n  show    Show its steps and progress (the default)\n  follow  Print its "
+                      "progress until it ends, and exit as its original command would\n  stop    Start no further "
+                      "step. Members finish their current step, unless --now is given\n  resume  Continue a stopped "
+                      "operation, and follow it\n  tables  Print the steps of every kind of operation, as Markdown");
   arguments.rest(actions)
-      .flag("--now", now, "With stop: also end the step under way, with all its processes")
+      .flag("--now", now, "With stop: also abort the current step, and terminate its processes")
       .parse(std::move(words));
   const std::string action = actions.empty() ? "show" : actions.front();
   if (actions.size() > 1 || !operations::has({"show", "follow", "stop", "resume", "tables"}, action))
     arguments.fail("expected one of show, follow, stop, resume, tables");
-  if (now && action != "stop") arguments.fail("--now only goes with stop");
+  if (now && action != "stop") arguments.fail("--now can only be used with stop");
   if (action == "tables") {
     context.out() << operations::tables_in_markdown();
     if (context.answers_in_json()) context.print_json(boost::json::object{{"text", operations::tables_in_markdown()}});
@@ -99,11 +98,11 @@ int run_operation(Context& context, Words words) {
   Console console(context, cluster, lane);
   const auto found = console.find();
   if (action == "show") return show_operation(context, cluster, found), 0;
-  context.store(cluster);  // a member's API will not do: only the store has the operation's lines
+  context.store(cluster);  // needs the store itself, not a member's API: only the store has the operation's output
   return console.carry_out([&] {
     if (!found || (action != "follow" && found->state == operations::State::kEnded))
-      throw Failure{"no operation is under way"};
-    if (action != "follow" && lane == Lane::kBackups) throw Failure{"a backup runs to its end"};
+      throw Failure{"no operation is in progress"};
+    if (action != "follow" && lane == Lane::kBackups) throw Failure{"a backup cannot be stopped or resumed"};
     if (context.is_dry_run()) return console.say(fmt::format("Would {} {}", action, found->name())), 0;
     if (action != "stop") return console.exit_code(action == "follow" ? console.follow(true) : console.pass_on({}));
     const Operation stopped = console.pass_on({.what = operations::Word::What::kStop, .ends_steps = now});

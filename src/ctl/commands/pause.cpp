@@ -63,7 +63,7 @@ std::string change(const model::Cluster& cluster, bool paused, const std::option
 }
 
 struct ChangeOfPause {
-  bool paused = false, wait = false, force = false;
+  bool paused = false, wait = false, accepts_loss = false;
   bool renews = false;  // a pause that there is gets another end or reason
   std::optional<boost::json::object> note;
 };
@@ -72,8 +72,7 @@ struct ChangeOfPause {
 void spare_promoted_member(Context& context, const std::string& cluster_name) {
   const std::string promoted = checks::primary_without_key(client::gather(context, cluster_name, kProbe));
   if (promoted.empty()) return;
-  throw Failure{fmt::format("{0} runs as a primary without the leader key. After the pause its agent stops it, and what was written there may be deleted.\n"
-                            "To keep it, first run `{1} failover --candidate {0}`. To give it up, add --force", promoted, context.invocation())};
+  throw Failure{fmt::format("{0} is running as a primary without the leader lock. When the pause ends, its agent will stop it, and the data written there may be lost.\nTo keep that data, run `{1} failover --candidate {0}` first. To discard it, add --accept-loss", promoted, context.invocation())};
 }
 
 int set_pause(Context& context, Tally& tally, const std::string& cluster_name, const ChangeOfPause& wanted) {
@@ -81,9 +80,9 @@ int set_pause(Context& context, Tally& tally, const std::string& cluster_name, c
   const auto cluster = context.read(cluster_name);
   if (model::modes_of(*cluster).paused == paused && !wanted.renews) throw Failure{fmt::format("Cluster is {} paused", paused ? "already" : "not")};
   if (std::ranges::any_of(cluster->members, [](const auto& one) { return model::is_held(one.second); }) && !cluster->leader) {
-    throw Failure{fmt::format("a restore or upgrade has stopped the servers, and ends the pause itself: see `{} operation`", context.invocation())};
+    throw Failure{fmt::format("a restore or upgrade has stopped the servers, and will end the pause automatically. See `{} operation`", context.invocation())};
   }
-  if (!paused && !cluster->leader && !wanted.force) spare_promoted_member(context, cluster_name);
+  if (!paused && !cluster->leader && !wanted.accepts_loss) spare_promoted_member(context, cluster_name);
   const std::string body = change(*cluster, paused, wanted.note);
   for (const auto* member : client::leader_first(*cluster)) {
     const auto sent = tally.send(*member, {.method = "PATCH", .endpoint = "config", .body = body, .timeout = 15s});
@@ -111,11 +110,11 @@ int run_change_of_pause(Context& context, Words words, bool paused) {
   const char* action = paused ? "pause" : "resume";
   Tally tally(context);
   Arguments arguments(context, "[CLUSTER_NAME]",
-                      paused ? "Disable auto failover: nobody is promoted, demoted or started automatically until `resume`" : "Resume auto failover");
-  arguments.flag("--wait", wanted.wait, fmt::format("Wait until {} is applied on all nodes", action)).rest(names);
+                      paused ? "Disable automatic failover: no member is promoted, demoted or started automatically until `resume`" : "Re-enable automatic failover");
+  arguments.flag("--wait", wanted.wait, fmt::format("Wait until all nodes have applied the {}", action)).rest(names);
   AnnouncedMaintenance announced;
   if (paused) announced.add_to(arguments);
-  else arguments.flag("--force", wanted.force, "Also if the only primary was promoted by hand, and may lose its writes");
+  else arguments.flag("--accept-loss", wanted.accepts_loss, "Resume even if the only primary was promoted manually, and may lose its writes");
   arguments.parse(std::move(words));
   wanted.renews = announced.duration || announced.reason;
   // Patroni's tool says nothing of its own accord.

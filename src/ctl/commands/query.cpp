@@ -124,12 +124,12 @@ int run_query(Context& context, Words words) {
   Words names;
   Question question;
   Watch watch;
-  Arguments arguments(context, "[CLUSTER_NAME]", "Query a member of a cluster");
-  arguments.option("-r,--role", question.role, "Ask any member with this role").option("-m,--member", question.member, "Ask this member")
-      .option("-c,--command", command, "The SQL to execute").option("-f,--file", file, "Read the SQL from this file", "FILENAME")
+  Arguments arguments(context, "[CLUSTER_NAME]", "Run an SQL query on a member");
+  arguments.option("-r,--role", question.role, "Query any member with this role").option("-m,--member", question.member, "Query this member")
+      .option("-c,--command", command, "SQL to execute").option("-f,--file", file, "Read the SQL from this file", "FILENAME")
       .option("-U,--username", user, "Database user").flag("--password", asks_password, "Prompt for the password")
       .option("-d,--dbname", database, "Database").option("--format", format, "Output format: pretty, tsv, json, yaml, yml")
-      .option("--delimiter", delimiter, "The column delimiter");
+      .option("--delimiter", delimiter, "Column delimiter");
   watch.add_to(arguments);
   arguments.rest(names).parse(std::move(words));
   watch.check(arguments);
@@ -141,7 +141,7 @@ int run_query(Context& context, Words words) {
   if (!filter) arguments.fail_choice("'--role' / '-r'", *question.role, client::kRoleChoices);
   question.filter = *filter;
   question.format = context.answers_in_json() ? Format::kJson : format ? parse_format(*format) : Format::kTsv;
-  if (context.answers_in_json() && asks_password) arguments.fail("With --json nothing is asked: give the password in PGPASSWORD or a password file");
+  if (context.answers_in_json() && asks_password) arguments.fail("--json disables the password prompt: use PGPASSWORD or a password file");
   if (!question.format && context.strict()) arguments.fail_choice("'--format'", *format, kFormatChoices);
   question.delimiter = delimiter.value_or("\t");
   question.sql = command ? *command : text_of(context, *file);

@@ -1,4 +1,4 @@
-// read-only: a member for reports, which never leads and confirms no commits.
+// read-only: a read replica for reporting, which is never promoted and never a synchronous standby.
 #include "client/configuring/read_only.hpp"
 
 #include <fmt/format.h>
@@ -17,8 +17,8 @@ namespace {
 
 struct RoleChange {
   model::MemberName name;
-  std::optional<model::Milliseconds> longest_report;  // nothing: it becomes an ordinary member
-  bool is_before_join = false, force = false;
+  std::optional<model::Milliseconds> longest_report;  // unset: the member becomes an ordinary standby
+  bool is_before_join = false, risks_no_failover = false;
 };
 
 std::string report_text(model::Milliseconds longest) {
@@ -28,10 +28,10 @@ std::string report_text(model::Milliseconds longest) {
 void list_read_only(Context& context, Tally& tally, const model::Cluster& cluster) {
   boost::json::object members;
   for (const auto& [name, longest] : client::read_only_members(cluster)) {
-    context.tell("{}: read-only, for reports of up to {}", name, report_text(longest));
+    context.tell("{}: read replica, for queries of up to {}", name, report_text(longest));
     members[name.text] = {{"longest_report_seconds", std::chrono::ceil<std::chrono::seconds>(longest).count()}};
   }
-  if (members.empty()) context.tell("No member is read-only");
+  if (members.empty()) context.tell("No member is a read replica");
   tally.details["read_only"] = std::move(members);
 }
 
@@ -39,23 +39,25 @@ void require_spare_standby(Context& context, const model::Cluster& cluster, cons
   const model::Member* member = cluster.find(change.name);
   if (member == nullptr) {
     if (change.is_before_join || cluster.roster.entries.contains(change.name)) return;
-    throw Failure{fmt::format("there is no member {}. For one that is yet to start, add --before-join", change.name)};
+    throw Failure{fmt::format("there is no member {}. If it has not joined yet, add --before-join", change.name)};
   }
   if (cluster.is_led_by(change.name))
-    throw Failure{fmt::format("{} is the leader: first run `{} switchover`", change.name, context.invocation())};
-  if (!member->runs_matriarch()) throw Failure{fmt::format("{} runs Patroni, which has no such role", change.name)};
+    throw Failure{fmt::format("{} is the primary. Run `{} switchover` first", change.name, context.invocation())};
+  if (!member->runs_matriarch())
+    throw Failure{fmt::format("{} runs Patroni, which does not support this role", change.name)};
   const bool has_another = std::ranges::any_of(cluster.members, [&](const auto& entry) {
     const auto& [name, other] = entry;
     return name != change.name && !cluster.is_led_by(name) && other.is_running() && !other.tags.nofailover() &&
            !other.tags.nosync();
   });
-  if (has_another || change.force || client::has_taken_read_only(*member)) return;
-  throw Failure{fmt::format(
-      "without {} no standby could take over or confirm commits. Add another member first, or insist with --force",
-      change.name)};
+  if (has_another || change.risks_no_failover || client::has_taken_read_only(*member)) return;
+  throw Failure{
+      fmt::format("{} is the only standby that can be promoted or acknowledge commits. Add another member first, or "
+                  "override this check with --risk-no-failover",
+                  change.name)};
 }
 
-// Only the member itself can say that it goes by the change: one of 0.4.0 ignores it.
+// Waits for the member itself to report the new role, because a member that runs version 0.4.0 ignores the setting.
 void await_role(Context& context, const std::string& cluster_name, const RoleChange& change) {
   for (auto wait = context.waiting(std::chrono::seconds(30), model::Milliseconds(100)); wait.again();) {
     const auto cluster = context.read(cluster_name);
@@ -64,12 +66,12 @@ void await_role(Context& context, const std::string& cluster_name, const RoleCha
     if (!change.longest_report && !client::has_taken_read_only(*member)) return;
     if (!change.longest_report || !client::has_taken_read_only(*member)) continue;
     if (cluster->is_led_by(change.name))
-      throw Failure{
-          fmt::format("{} has become the leader meanwhile: run `{} switchover`", change.name, context.invocation())};
+      throw Failure{fmt::format("{} has become the primary in the meantime. Run `{} switchover`", change.name,
+                                context.invocation())};
     if (!cluster->sync.is_voter(change.name)) return;
   }
-  throw Failure{fmt::format("the role is stored, but {} does not have it yet. It needs Matriarch 0.5.0, and commits "
-                            "must have another standby to wait for: see `{} status`",
+  throw Failure{fmt::format("the role was saved, but {} has not applied it yet. The member needs Matriarch 0.5.0 or "
+                            "later, and another standby must be available as the synchronous standby. See `{} status`",
                             change.name, context.invocation()),
                 4};
 }
@@ -80,15 +82,16 @@ void change_role(Context& context, Tally& tally, const std::string& cluster_name
   if (change.longest_report)
     require_spare_standby(context, *cluster, change);
   else if (!client::read_only_members(*cluster).contains(change.name))
-    throw Failure{fmt::format("{} is not read-only", change.name)};
+    throw Failure{fmt::format("{} is not a read replica", change.name)};
   if (tally.only_says("PUT", "config")) return;
   client::write_read_only(context, cluster_name, *cluster, change.name, change.longest_report);
-  if (cluster->find(change.name) == nullptr) return context.tell("{} takes that role when it starts", change.name);
+  if (cluster->find(change.name) == nullptr) return context.tell("{} will apply the role when it starts", change.name);
   await_role(context, cluster_name, change);
   if (change.longest_report)
-    return context.tell("{} is read-only: it never leads, confirms no commits, and lets a report run for {}",
-                        change.name, report_text(*change.longest_report));
-  context.tell("{} is an ordinary member", change.name);
+    return context.tell(
+        "{} is now a read replica: it is never promoted or made synchronous, and queries on it can run for up to {}",
+        change.name, report_text(*change.longest_report));
+  context.tell("{} is now an ordinary standby", change.name);
   context.inform("{}", setup::strings_to_print_again(context, change.name.text));
 }
 
@@ -100,22 +103,23 @@ int run_read_only(Context& context, Words words) {
   std::optional<std::string> longest, cluster_option;
   Tally tally(context);
   Arguments arguments(context, "[MEMBER_NAME {on|off}]",
-                      "Keep a member for reports: it never leads, confirms no commits, and replay cancels no query "
-                      "there. Without a member: who has that role");
+                      "Make a member a read replica for reporting: it is never promoted or made synchronous, and WAL "
+                      "replay does not cancel its queries.\n  Without MEMBER_NAME, list the read replicas");
   arguments
       .option("--longest-report", longest,
-              "End transactions there after this time, until which the primary keeps dead rows for them. Default: 4h",
+              "Terminate transactions on the replica after this time; until then the primary retains dead rows for "
+              "them (default: 4h)",
               "DURATION")
-      .flag("--before-join", change.is_before_join, "The member has yet to start for the first time")
-      .flag("--force", change.force, "Also if no other standby could take over")
-      .option("--cluster", cluster_option, "The cluster, when it is not the configured one")
+      .flag("--before-join", change.is_before_join, "Set the role for a member that has not joined yet")
+      .flag("--risk-no-failover", change.risks_no_failover, "Proceed even if no other standby could be promoted")
+      .option("--cluster", cluster_option, "Cluster name (default: the configured cluster)")
       .rest(given);
   arguments.parse(std::move(words));
   arguments.allow_at_most(2, given);
   if (!given.empty() && (given.size() < 2 || (given[1] != "on" && given[1] != "off")))
-    arguments.fail("Give a member, and then 'on' or 'off'.");
+    arguments.fail("Specify a member, followed by 'on' or 'off'.");
   const bool is_on = !given.empty() && given[1] == "on";
-  if (longest && !is_on) arguments.fail("--longest-report goes with 'on'.");
+  if (longest && !is_on) arguments.fail("--longest-report can only be used with 'on'.");
   if (is_on) {
     change.longest_report = duration_of(arguments, "--longest-report", longest, settings::kUsualLongestReport);
     if (change.longest_report < std::chrono::seconds(1) || change.longest_report > settings::kMostLongestReport)

@@ -85,11 +85,11 @@ class Copies {
         continue;
       }
       seen.failed = event.kind == "copy_failed";
-      if (seen.failed) seen.state = "the copy failed: " + cell_at(event.details, "reason");
+      if (seen.failed) seen.state = "the base backup failed: " + cell_at(event.details, "reason");
       if (seen.failed || event.kind == "copied") return seen;
     }
     seen.failed = seen.failed || was_cancelled;
-    if (was_cancelled) seen.state = "the copy was cancelled";
+    if (was_cancelled) seen.state = "the base backup was cancelled";
     // An agent that was started anew has forgotten.
     constexpr int kLooksWithoutTask = 5;
     const bool is_silent = seen.over && ++looks_without_task_[member.name.text] >= kLooksWithoutTask;
@@ -107,7 +107,7 @@ void wait_for_reinit(Context& context, Tally& tally, Copies& copies, std::vector
   auto wait = context.waiting(timeout, 2s);
   for (wait.again(); !members.empty();) {  // no look at once: a copy that has not begun would seem to be over
     wait.tell("Waiting for reinitialize to complete on: " + names_of(members));
-    if (!wait.again()) throw Failure{"not complete in time on: " + names_of(members) + "; it goes on, watch it with `list`", 4};
+    if (!wait.again()) throw Failure{"timed out waiting for reinitialize on: " + names_of(members) + ". The base backup continues; watch it with `list`", 4};
     std::erase_if(members, [&](const Member* member) {
       const auto seen = copies.ended(*member);
       if (!seen) return false;
@@ -148,9 +148,9 @@ int reinitialize_members(Context& context, Tally& tally, const std::string& clus
   if (model::modes_of(*cluster).standby_cluster) selection.role = client::RoleFilter::kAny;
   const auto members = select_members(context, *cluster, cluster_name, selection);
   if (!members.empty() && context.strict())
-    fmt::print(context.out(), "Unless it comes from the backup, the copy has the primary's postgresql*.conf, and its files that the member lacks. The member's pg_hba.conf and other files stay.\n");
+    fmt::print(context.out(), "Unless it is restored from the backup repository, the member gets the primary's postgresql*.conf, and any of the primary's files that it lacks. It keeps its own pg_hba.conf and other files.\n");
   if (context.strict() && std::ranges::count(members, cluster->leader_member()) > 0 && cluster->members.size() > 1)
-    context.out() << "The copy of a standby leader begins with later WAL, so its members may need a new copy too. `status` names them.\n";
+    context.out() << "A reinitialized standby leader starts from later WAL, so its standbys may need to be reinitialized too. `status` lists them.\n";
   if (!members.empty() && !tally.is_dry_run()) confirm_members(context, members, selection);
   std::vector<const Member*> started;
   Copies copies(context);
@@ -159,7 +159,7 @@ int reinitialize_members(Context& context, Tally& tally, const std::string& clus
     if (reinitialize(context, tally, *member, options.from_leader, selection.force)) started.push_back(member);
   }
   if (options.wait) wait_for_reinit(context, tally, copies, started, options.timeout);
-  else if (context.strict() && !started.empty()) context.out() << "The copy has only begun. `status` shows how far it is.\n";
+  else if (context.strict() && !started.empty()) context.out() << "The base backup has started. `status` shows its progress.\n";
   return tally.exit_code();
 }
 
@@ -171,12 +171,12 @@ int run_reinit(Context& context, Words words) {
   bool ends_at_once = false;
   std::optional<std::string> timeout_text;
   Tally tally(context);
-  Arguments arguments(context, cluster_argument(context) + " [MEMBER_NAMES]...", "Reinitialize cluster member");
-  arguments.flag("--force", selection.force, "Do not ask for confirmation at any point").flag("--from-leader", options.from_leader, "Get basebackup from leader")
-      .flag("--wait", options.wait, context.strict() ? "Wait until the copy is complete (the default)" : "Wait until reinitialization completes")
-      .flag("--no-wait", ends_at_once, "End as soon as the copy has begun").option("--timeout", timeout_text, "Stop waiting after that time; the copy goes on").rest(selection.names);
+  Arguments arguments(context, cluster_argument(context) + " [MEMBER_NAMES]...", "Reinitialize a standby: replace its data with a new base backup");
+  arguments.flag("--force", selection.force, "Do not ask for confirmation, and cancel any task that the member is running").flag("--from-leader", options.from_leader, "Take the base backup from the primary")
+      .flag("--wait", options.wait, context.strict() ? "Wait until the base backup is complete (the default)" : "Wait until reinitialization completes")
+      .flag("--no-wait", ends_at_once, "Exit as soon as the base backup has started").option("--timeout", timeout_text, "How long to wait; the base backup continues afterwards (default: no limit)").rest(selection.names);
   arguments.parse(std::move(words));
-  if (options.wait && ends_at_once) arguments.fail("--wait and --no-wait exclude each other");
+  if (options.wait && ends_at_once) arguments.fail("--wait cannot be used with --no-wait");
   options.wait |= context.strict() && !ends_at_once;
   const auto cluster_name = require_cluster(context, arguments, selection.names);
   options.timeout = duration_of(arguments, "--timeout", timeout_text, model::Milliseconds::max());

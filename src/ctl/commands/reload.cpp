@@ -36,8 +36,7 @@ int reload_members(Context& context, Tally& tally, const std::string& cluster_na
     is_login_refused = is_login_refused || (answer && answer->status == 401);
   }
   if (is_login_refused && context.strict() && !context.answers_in_json())
-    fmt::print(context.streams().err, "If the files have a new restapi.authentication, the agents know only the old: reload the service on each host, "
-                                      "with systemctl. `{} rotate-secrets` changes that password without this trouble\n", context.invocation());
+    fmt::print(context.streams().err, "If you changed restapi.authentication in the configuration files, the agents still expect the old credentials. Reload the service on each host with systemctl. To avoid this next time, change the password with `{} rotate-secrets`\n", context.invocation());
   for (const auto& event : client::fetch_events(context, watched, seen)) {
     const bool is_refused = event.kind == "reload_refused";
     if (!is_refused && event.kind != "reload_incomplete") continue;
@@ -54,8 +53,8 @@ int run_reload(Context& context, Words words) {
   std::optional<std::string> role;
   Selection selection{.action = "reload"};
   Tally tally(context);
-  Arguments arguments(context, cluster_argument(context) + " [MEMBER_NAMES]...", "Reload cluster member configuration");
-  arguments.option("-r,--role", role, "Reload only members with this role").flag("--force", selection.force, "Do not ask for confirmation at any point").rest(selection.names);
+  Arguments arguments(context, cluster_argument(context) + " [MEMBER_NAMES]...", "Reload the configuration of members");
+  arguments.option("-r,--role", role, "Reload only members with this role").flag("--force", selection.force, "Do not ask for confirmation").rest(selection.names);
   arguments.parse(std::move(words));
   const auto cluster_name = require_cluster(context, arguments, selection.names);
   selection.role = role_of(arguments, role);

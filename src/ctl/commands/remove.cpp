@@ -21,7 +21,7 @@ void confirm_removal(Context& context, const model::Cluster& cluster, const std:
 
 int remove_cluster(Context& context, Tally& tally, const std::string& cluster_name, Format format, bool force) {
   if (context.strict() && !tally.as_json()) {
-    context.streams().err << fmt::format("`remove` erases the whole cluster from the store. To take out one member: {} member remove NAME\n", context.invocation());
+    context.streams().err << fmt::format("`remove` erases the whole cluster from the store. To remove one member, run: {} member remove NAME\n", context.invocation());
   }
   const auto cluster = context.read(cluster_name);
   context.out() << list_members(*cluster, cluster_name, {.format = format});
@@ -39,13 +39,13 @@ int run_remove(Context& context, Words words) {
   bool force = false;
   Words names;
   Tally tally(context);
-  Arguments arguments(context, cluster_argument(context), "Erase the whole cluster from the store. To take out one member: `member remove NAME`");
-  arguments.option("-f,--format", format, "Output format: pretty, tsv, json, yaml, yml").flag("--force", force, "Do not ask for confirmation at any point").rest(names);
+  Arguments arguments(context, cluster_argument(context), "Erase the whole cluster from the store. To remove one member, use `member remove NAME`");
+  arguments.option("-f,--format", format, "Output format: pretty, tsv, json, yaml, yml").flag("--force", force, "Do not ask for confirmation; requires CLUSTER_NAME").rest(names);
   arguments.parse(std::move(words));
-  if (context.strict() && force && names.empty()) arguments.fail("Missing argument 'CLUSTER_NAME': with --force nobody is asked for it, and this erases the whole cluster.");
+  if (context.strict() && force && names.empty()) arguments.fail("Missing argument 'CLUSTER_NAME'. It is required with --force, because this command erases the whole cluster.");
   const auto cluster_name = require_cluster(context, arguments, names);
   if (context.strict() && !names.empty()) {
-    throw Failure{fmt::format("`remove` erases the whole cluster. Nothing was changed. To take out one member: {} member remove {}", context.invocation(), names.front())};
+    throw Failure{fmt::format("`remove` erases the whole cluster, and takes no member name. Nothing was changed. To remove one member, run: {} member remove {}", context.invocation(), names.front())};
   }
   const auto wanted = parse_format(format.value_or("pretty"));
   if (!wanted) arguments.fail_choice("'--format' / '-f'", *format, kFormatChoices);

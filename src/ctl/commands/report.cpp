@@ -1,4 +1,5 @@
-// report: one archive for a bug report. Each part may fail, for it is wanted most when little works.
+// report: one archive for a bug report. Each part may fail separately, because a report is needed most when little
+// works.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
@@ -26,7 +27,7 @@
 namespace matriarch::ctl {
 namespace {
 
-// Takes what is written to a stream while it lives.
+// Captures what is written to a stream during the lifetime of this object.
 class Capture {
  public:
   explicit Capture(std::ostream& stream) : stream_(stream), before_(stream.rdbuf(&taken_)) {}
@@ -61,7 +62,7 @@ void report_command(Context& context, ReportArchive& archive, const std::string&
   context.begin(own);
 }
 
-// Learns the secrets of earlier versions too: a log may be older than the last change of a password.
+// Also collects the secrets of earlier versions for redaction: a log may predate the last password change.
 void report_configuration(Context& context, ReportArchive& archive, const client::HistorySources& sources) {
   const auto local = context.local_configuration().raw;
   archive.redaction.learn(local);
@@ -103,7 +104,7 @@ ReportArchive::Filter filter_of_server_log(const std::filesystem::path& log) {
   return log.extension() == ".json" ? model::jsonlog_without_statements : model::stderr_without_statements;
 }
 
-// A server that has stopped no longer says which files it wrote: so the newest are taken.
+// A stopped server no longer records which log files it wrote, so the newest files are taken.
 void report_newest_logs(ReportArchive& archive, const std::string& title, const std::filesystem::path& directory) {
   std::multimap<std::filesystem::file_time_type, std::filesystem::path, std::greater<>> logs;
   for (const auto& path : host::sorted_entries(directory)) {
@@ -123,13 +124,13 @@ void report_logs(const model::Settings& node, const model::Cluster& cluster, Rep
   const std::filesystem::path data_dir = node.postgresql.data_dir;
   if (data_dir.empty() || ::access(data_dir.c_str(), X_OK) != 0)
     return archive.note_missing("logs/postgres",
-                                "no data directory can be read: run this on a node, as root or postgres");
+                                "the data directory is not readable: run this command on a node, as root or postgres");
   std::set<std::filesystem::path> directories{data_dir / "log", model::server_log_directory(node)};
   for (const auto& run_dir : {node.run_dir, host::usual_run_directory(node), data_dir.string() + ".run"}) {
     if (run_dir.empty() || !system::exists(run_dir + "/postgres.log")) continue;
     if (const auto tally = system::read_log_tally(run_dir + "/postgres.log"); tally && tally->hangs()) {
       directories.erase(model::server_log_directory(node));
-      archive.note_missing("logs/postgres", "the disk of the log hangs");
+      archive.note_missing("logs/postgres", "the disk that holds the log is not responding");
     }
     const auto text = system::read_end_of_log(run_dir + "/postgres.log");
     if (text)
@@ -159,7 +160,7 @@ void report_cluster(Context& context, ReportArchive& archive, const std::string&
   report_command(context, archive, "doctor.txt", {"doctor"});
   report_command(context, archive, "events.txt", {"events", name, "--all"});
   report_command(context, archive, "config-history.txt", {"config", "history", name});
-  if (has_store) {  // each would wait for it once more
+  if (has_store) {  // otherwise each of these would wait for the store again
     report_command(context, archive, "status.json", {"status", name, "--public", "--json"});
     report_command(context, archive, "timelines.txt", {"history", name});
     report_command(context, archive, "members/versions.txt", {"version", name});
@@ -173,12 +174,13 @@ void report_cluster(Context& context, ReportArchive& archive, const std::string&
 int run_report(Context& context, Words words) {
   Words names;
   std::optional<std::string> output;
-  Arguments arguments(context, "[CLUSTER_NAME]", "Write one archive for a bug report, with the secrets taken out");
-  arguments.option("-o,--output", output, "The file to create [default: matriarch-report-TIME.tar.gz]", "FILE");
+  Arguments arguments(context, "[CLUSTER_NAME]",
+                      "Collect diagnostics for a bug report in one archive, with secrets removed");
+  arguments.option("-o,--output", output, "Archive to create (default: matriarch-report-TIME.tar.gz)", "FILE");
   arguments.rest(names).parse(std::move(words));
   const bool as_json = context.answers_in_json();
   if (names.size() > 1)
-    arguments.fail(fmt::format("Got unexpected extra argument ({}). The file is named with --output", names[1]));
+    arguments.fail(fmt::format("Got unexpected extra argument ({}). To name the archive, use --output", names[1]));
   std::string time = stamp(context.wall_now()), cluster_name;
   std::ranges::replace_if(time, [](char c) { return c == ' ' || c == ':'; }, '-');
   const std::string file = output.value_or(fmt::format("matriarch-report-{}.tar.gz", time));
@@ -192,7 +194,7 @@ int run_report(Context& context, Words words) {
   if (is_configured)
     report_cluster(context, archive, cluster_name);
   else
-    fmt::print(context.streams().err, "Warning: the report lacks {}\n", archive.missing().back());
+    fmt::print(context.streams().err, "Warning: the report is missing {}\n", archive.missing().back());
   const auto content = [](const std::string& path) {
     return system::read_file(path, 1U << 16).value_or("not known\n");
   };
@@ -211,9 +213,10 @@ int run_report(Context& context, Words words) {
     return 0;
   }
   fmt::print(context.out(), "Wrote {}\n", file);
-  if (!archive.missing().empty()) context.out() << "Its missing.txt says what could not be gathered.\n";
-  context.out() << "Secrets and logged statements are taken out. Names and addresses are not: look through it before "
-                   "you send it.\n";
+  if (!archive.missing().empty())
+    context.out() << "Some information could not be collected. See missing.txt in the archive.\n";
+  context.out() << "Secrets and logged SQL statements were removed, but names and addresses were not. Review the "
+                   "archive before you send it.\n";
   return 0;
 }
 

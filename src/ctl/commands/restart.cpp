@@ -68,7 +68,7 @@ void confirm_restart(Context& context, const std::vector<const Member*>& members
     if (!context.prompt().confirm(fmt::format("Are you sure you want to restart members {}?", names_of(members)))) throw Failure{"Aborted restart"};
     return;
   }
-  if (context.strict()) fmt::print(context.out(), "Understood as {}\n", explain_schedule(*time, context.wall_now()));
+  if (context.strict()) fmt::print(context.out(), "Interpreted as {}\n", explain_schedule(*time, context.wall_now()));
   const std::string question =
       options.pending ? "The nodes needing a restart will be identified at the scheduled time, and might be different from the ones showing pending restart right now. Is this fine?"
                       : fmt::format("Are you sure you want to schedule restart of members {} at {}?", names_of(members), model::format_timestamp(time->at, *time->offset, ' '));
@@ -102,11 +102,11 @@ void await_writes(Context& context, const std::string& cluster_name, const Membe
   for (auto wait = context.waiting(60s, 100ms); wait.again();) {
     const auto now = context.read(cluster_name);
     if (!now->leader_member()) continue;
-    if (!now->is_led_by(primary.name)) throw Failure{fmt::format("{} was restarted, but {} leads now", primary.name, now->leader->name)};
+    if (!now->is_led_by(primary.name)) throw Failure{fmt::format("{} was restarted, but {} is now the primary", primary.name, now->leader->name)};
     const auto answer = context.call({.api_url = primary.api_url, .endpoint = "patroni", .timeout = kProbe});
     if (takes_writes(*now, checks::read_answer(object_in(answer), {}))) return;
   }
-  throw Failure{fmt::format("{} was restarted, but takes no writes yet; `status` says why", primary.name), 4};
+  throw Failure{fmt::format("{} was restarted, but does not accept writes yet. Run `status` for details", primary.name), 4};
 }
 
 // False: what took this member down may take the next one down too.
@@ -134,7 +134,7 @@ void restart_in_turn(Context& context, Tally& tally, const model::Cluster& clust
     const Member& next = *members.front();
     members.erase(members.begin());
     if (restart_one(context, tally, next, options, body, limit) || members.empty()) continue;
-    fmt::print(context.out(), "Stopped here: {} did not come back, and {} would be next. `why {}` tells the cause; undo it before you go on\n", next.name,
+    fmt::print(context.out(), "Stopped: {} did not come back up, so these members were not restarted: {}. Run `why {}` to find the cause, and fix it before you continue\n", next.name,
                names_of(members), next.name);
     return;
   }
@@ -144,7 +144,7 @@ void restart_in_turn(Context& context, Tally& tally, const model::Cluster& clust
 void check_that_none_has_failed(const std::vector<const Member*>& members) {
   for (const Member* member : members) {
     if (!model::is_failed_start(model::text_at(member->data, "state"))) continue;
-    throw Failure{fmt::format("{0} does not start, and the others may not either. `why {0}` tells the cause; to go on all the same, name the members", member->name)};
+    throw Failure{fmt::format("{0} fails to start, and the other members may fail in the same way. Run `why {0}` to find the cause. To restart them anyway, name the members explicitly", member->name)};
   }
 }
 
@@ -162,7 +162,7 @@ void refuse_start_beside_primary(Context& context, const model::Cluster& cluster
   if (cluster.leader || !has_last_leader || !model::modes_of(cluster).paused) return;
   const std::string promoted = checks::primary_without_key(client::gather(context, cluster_name, kProbe));
   if (promoted.empty()) return;
-  throw Failure{fmt::format("{0} would start as a second primary beside {1}. First run `{2} failover --candidate {1}`, or stop PostgreSQL on {1}",
+  throw Failure{fmt::format("{0} would start as a second primary, because {1} is running as one. Run `{2} failover --candidate {1}` first, or stop PostgreSQL on {1}",
                             cluster.sync.leader, promoted, context.invocation())};
 }
 
@@ -171,7 +171,7 @@ void require_that_all_would_start(Context& context, const std::string& cluster_n
   for (const Member* member : members) {
     const MemberFacts* seen = facts.find(member->name.text);
     const std::string why = seen && seen->live.state == "running" ? checks::why_would_not_start(seen->name, seen->live) : "";
-    if (!why.empty()) throw Failure{why + ". Nothing was restarted. Mend that first; to restart it all the same, name that member alone"};
+    if (!why.empty()) throw Failure{why + ". Nothing was restarted. Fix this first, or name only that member to restart it anyway"};
   }
 }
 
@@ -194,7 +194,7 @@ int restart_members(Context& context, Tally& tally, const std::string& cluster_n
   refuse_start_beside_primary(context, *cluster, cluster_name, members);
   if (!time && members.size() > 1 && context.strict()) require_that_all_would_start(context, cluster_name, members);
   if (time && members.size() > 1 && context.strict()) {
-    fmt::print(context.streams().err, "Warning: {} restart at the same moment, even if one does not come back; rolling-restart takes them in turn\n", names_of(members));
+    fmt::print(context.streams().err, "Warning: {} will restart at the same time, even if one of them fails to start. To restart them one at a time, use rolling-restart\n", names_of(members));
   }
   if (may_restart_as_standby(context, *cluster, members)) client::tell_unlogged_tables(context, *cluster);
   if (!tally.is_dry_run()) confirm_restart(context, members, options, time);
@@ -212,7 +212,7 @@ int restart_members(Context& context, Tally& tally, const std::string& cluster_n
   }
   if (options.timeout) body["timeout"] = *options.timeout;
   tally.details["scheduled_at"] = time ? body["schedule"] : json::value(nullptr);
-  say_on_interrupt("A restart that was begun goes on; watch it with `list`.\n");
+  say_on_interrupt("A restart that has already begun continues. Watch it with `list`.\n");
   restart_in_turn(context, tally, *cluster, members, options, body);
   const Member* leader = cluster->leader_member();
   const bool has_restarted_primary = !time && leader && tally.has_accepted(*leader) && !model::modes_of(*cluster).standby_cluster;
@@ -227,14 +227,14 @@ int run_restart(Context& context, Words words) {
   RestartOptions options;
   Selection selection{.action = "restart"};
   Tally tally(context);
-  Arguments arguments(context, cluster_argument(context) + " [MEMBER_NAMES]...", "Restart cluster member");
+  Arguments arguments(context, cluster_argument(context) + " [MEMBER_NAMES]...", "Restart PostgreSQL on members, now or at a scheduled time");
   arguments.option("-r,--role", options.role, "Restart only members with this role")
-      .flag("--any", options.any, "Restart a single member only")
-      .option("--scheduled", options.scheduled, "Timestamp of a scheduled restart in unambiguous format (e.g. ISO 8601)")
-      .option("--pg-version", options.version, "Restart if the PostgreSQL version is less than provided (e.g. 9.5.2)")
-      .flag("--pending", options.pending, "Restart if pending")
-      .option("--timeout", options.timeout, "Return error and fail over if necessary when restarting takes longer than this.")
-      .flag("--force", options.force, "Do not ask for confirmation at any point")
+      .flag("--any", options.any, "Restart only one member, chosen at random")
+      .option("--scheduled", options.scheduled, "Schedule the restart for this time, in an unambiguous format such as ISO 8601")
+      .option("--pg-version", options.version, "Restart only if the PostgreSQL version is older than this one, such as 15.7")
+      .flag("--pending", options.pending, "Restart only members with a pending restart")
+      .option("--timeout", options.timeout, "Report an error, and fail over if necessary, if the restart takes longer than this")
+      .flag("--force", options.force, "Do not ask for confirmation, and replace a restart that is already scheduled")
       .rest(selection.names);
   arguments.parse(std::move(words));
   const auto cluster_name = require_cluster(context, arguments, selection.names);

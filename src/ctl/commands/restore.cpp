@@ -1,4 +1,4 @@
-// restore: to a point in time, beside the cluster or in its place; or one table.
+// restore: point-in-time recovery of the whole cluster, of a temporary instance, or of one table.
 #include <filesystem>
 
 #include "ctl/asking/target_options.hpp"
@@ -40,12 +40,12 @@ int restore_in_place(Context& context, Console& console, const RestoreOptions& o
                                                             {"--member", options.member, begun.member}}))
       return console.go_on(*found, options);
     if (found->state != operations::State::kEnded)
-      throw Failure{fmt::format("a restore to {} is under way: `{}` goes on with it{}",
+      throw Failure{fmt::format("a restore to {} is already in progress. Run `{}` to continue it{}",
                                 operations::target_text(begun.aim), operations::command_of(*found),
-                                begun.may_be_promoted ? "" : ", and `restore --rollback` takes it back")};
+                                begun.may_be_promoted ? "" : ", or `restore --rollback` to undo it")};
   }
-  if (!options.without.empty()) throw Failure{"--without is for an operation that has begun"};
-  if (!options.target.names_an_end() || options.rollback) throw Failure{"no restore is under way"};
+  if (!options.without.empty()) throw Failure{"--without applies only to an operation that is already in progress"};
+  if (!options.target.names_an_end() || options.rollback) throw Failure{"no restore is in progress"};
   if (options.member) operations::require_host_of_restore(*context.read(cluster), *options.member);
   Operation operation = console.check(new_restore(context, options, target));
   if (operation.state != operations::State::kRunning) return console.exit_code(operation);
@@ -56,9 +56,9 @@ int restore_in_place(Context& context, Console& console, const RestoreOptions& o
 TableRequest table_request(Context& context, const RestoreOptions& options, const Arguments& arguments) {
   if (options.removes || options.member || options.finish || options.rollback || options.attached ||
       !options.without.empty())
-    arguments.fail("--table does not go with --remove, --member, --finish, --rollback, --without and --attached");
-  if (!options.target.names_an_end() && options.target.timeline) arguments.fail("--timeline needs --to");
-  if (options.since && options.target.names_an_end()) arguments.fail("--since does not go with a target");
+    arguments.fail("--table cannot be used with --remove, --member, --finish, --rollback, --without or --attached");
+  if (!options.target.names_an_end() && options.target.timeline) arguments.fail("--timeline requires --to");
+  if (options.since && options.target.names_an_end()) arguments.fail("--since cannot be used with a recovery target");
   TableRequest request{.order = {{*options.table, options.database.value_or("")}},
                        .has_moment = options.target.names_an_end(),
                        .may_ask = !options.force && !context.answers_in_json()};
@@ -67,7 +67,7 @@ TableRequest table_request(Context& context, const RestoreOptions& options, cons
   request.order.new_name = options.new_name.value_or("");
   if (!options.since) return request;
   const operations::RecoveryTarget since = TargetOptions{.to = options.since}.read(context.wall_now(), arguments);
-  if (since.kind != "time") arguments.fail("--since wants a time, as in '2030-05-29 14:32+02' or -3d");
+  if (since.kind != "time") arguments.fail("--since must be a time, such as '2030-05-29 14:32+02' or -3d");
   request.since = since.value;
   return request;
 }
@@ -76,32 +76,36 @@ TableRequest table_request(Context& context, const RestoreOptions& options, cons
 
 int run_restore(Context& context, Words words) {
   RestoreOptions options;
-  Arguments arguments(
-      context, "",
-      "Bring back the data of an earlier time: of one table, in a separate server, or for the whole cluster");
+  Arguments arguments(context, "",
+                      "Point-in-time recovery (PITR) of the whole cluster, of one table, or to a temporary instance");
   arguments
       .option("--table", options.table,
-              "Only this table, beside the living one. Without a target: as it was before it was dropped, truncated or "
-              "changed",
+              "Restore only this table, without overwriting the current one. Without a target: as it was before it was "
+              "dropped, truncated or changed",
               "[SCHEMA.]NAME")
-      .option("--database", options.database, "With --table: its database (default: any)", "NAME")
+      .option("--database", options.database, "With --table: the table's database (default: search all databases)",
+              "NAME")
       .option("--as", options.new_name,
-              "With --table: its new name (default: its own, with _restored if that is taken)", "NAME")
+              "With --table: name for the restored table (default: its original name, plus _restored if that is taken)",
+              "NAME")
       .option("--since", options.since,
-              "With --table: search the WAL back to this time (default: until something is found)", "TIME");
+              "With --table: search the WAL back to this time (default: until a change is found)", "TIME");
   options.target.add_to(arguments);
-  arguments.flag("--to-end", options.target.to_end, "The end of the archive: all that can be brought back")
+  arguments.flag("--to-end", options.target.to_end, "Recover to the end of the WAL archive")
       .option("--beside", options.beside,
-              "Start a separate, read-only server in this new directory; the cluster is not touched. With --table: "
-              "keep the temporary copy in there",
+              "Start a read-only temporary instance in this new directory, without touching the cluster. With --table: "
+              "where to put the temporary instance",
               "DIRECTORY")
-      .flag("--remove", options.removes, "With --beside: stop that server, and remove its directory")
+      .flag("--remove", options.removes, "With --beside: stop the temporary instance, and remove its directory")
       .option("--member", options.member,
-              "With --beside, or without a primary: on this member's host (default: this one)", "NAME")
-      .flag("--finish", options.finish, "Go on from the pause at the target, or make none")
-      .flag("--rollback", options.rollback, "Give an unfinished restore up, and serve the data of before")
-      .option("--without", options.without, "Go on or back without this member, which is lost for good", "MEMBER")
-      .flag("--force", options.force, "Do not ask");
+              "With --beside, or if there is no primary: member on whose host to restore (default: this member)",
+              "NAME")
+      .flag("--finish", options.finish,
+            "Promote at the recovery target and resume service; given with a target, do not pause there")
+      .flag("--rollback", options.rollback, "Abandon an unfinished restore, and return to the previous data")
+      .option("--without", options.without, "Continue or roll back without this member, which is permanently lost",
+              "MEMBER")
+      .flag("--force", options.force, "Do not ask for confirmation; with --table, fail if there are several choices");
   add_attached(arguments, options.attached);
   arguments.parse(std::move(words));
   if (options.table) {
@@ -110,14 +114,14 @@ int run_restore(Context& context, Words words) {
     return console.carry_out([&] { return restore_one_table(context, console, request); });
   }
   if (options.database || options.new_name || options.since)
-    arguments.fail("--database, --as and --since need --table");
+    arguments.fail("--database, --as and --since require --table");
   if (options.removes && (!options.beside || options.target.is_given()))
-    arguments.fail("--remove needs --beside, and no target");
+    arguments.fail("--remove requires --beside, and cannot be used with a recovery target");
   if (!options.target.names_an_end() && !options.removes && !options.finish && !options.rollback)
     arguments.fail("Missing option '--to'.");
-  if (options.finish && options.rollback) arguments.fail("--finish does not go with --rollback");
+  if (options.finish && options.rollback) arguments.fail("--finish cannot be used with --rollback");
   if (options.beside && (options.finish || options.rollback))
-    arguments.fail("--beside does not go with --finish and --rollback");
+    arguments.fail("--beside cannot be used with --finish or --rollback");
   const operations::RecoveryTarget target = options.target.read(context.wall_now(), arguments);
   Console console(context, context.cluster_name(std::nullopt));
   return console.carry_out([&] {

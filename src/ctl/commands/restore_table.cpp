@@ -17,13 +17,13 @@ using operations::Namesake;
 namespace step = operations::step;
 
 struct TableChoice {
-  std::string says, option;  // the option makes that choice without a question
+  std::string says, option;  // `option` selects this choice without a prompt
 };
 
 std::string mishap_text(const Mishap& mishap) {
   if (mishap.kind != MishapKind::kChanged)
     return fmt::format("{} at {}", mishap.kind == MishapKind::kDropped ? "dropped" : "truncated", mishap.time);
-  return fmt::format("{} deleted and {} updated rows at {}", mishap.deleted, mishap.updated, mishap.time);
+  return fmt::format("{} rows deleted and {} updated at {}", mishap.deleted, mishap.updated, mishap.time);
 }
 
 std::string namesake_text(const Namesake& table) {
@@ -62,7 +62,7 @@ class TableRestore {
     plan();
     if (context_.is_dry_run()) return;
     try {
-      say_if_interrupted("A copy that is whole by then stays");
+      say_if_interrupted("If the temporary instance is complete by then, it is kept");
       const operations::RestoredCopy copy = on_primary(step::kRestoreCopy, order_);
       psql_ = copy.psql;
       bring_back(copy);
@@ -93,7 +93,7 @@ class TableRestore {
     (context_.progress() << fmt::format("    {}: {}\n", members_.primary, text)).flush();
   }
 
-  // Never guesses: without somebody to ask, it fails with the choices.
+  // Never guesses: if it may not prompt, it fails and lists the choices.
   template <typename Thing>
   const Thing& choose(const std::string& heading, const std::vector<Thing>& things,
                       TableChoice (*describe)(const Thing&)) {
@@ -110,7 +110,7 @@ class TableRestore {
     console_.say(list);
     while (true) {
       const auto number =
-          model::parse_integer(context_.prompt().text(fmt::format("Which one (1 to {})", things.size())));
+          model::parse_integer(context_.prompt().text(fmt::format("Enter a number (1 to {})", things.size())));
       if (number >= 1 && number <= std::ssize(things)) return things[static_cast<std::size_t>(*number - 1)];
     }
   }
@@ -118,23 +118,25 @@ class TableRestore {
   operations::Namesakes search() {
     operations::Namesakes found = on_primary(step::kSearchTable, {order_, order_.aim, request_.since});
     if (!found.gap.empty())
-      console_.say(fmt::format("Warning: the archive lacks {}, and what happened there is not known.", found.gap));
+      console_.say(fmt::format(
+          "Warning: the WAL archive is missing {}, so changes in that range could not be searched.", found.gap));
     if (found.all.empty())
-      throw Failure{fmt::format(
-          "there is no table {}, and the WAL since {} shows no drop of one. Capitals need double quotes, as in SQL. If "
-          "it was renamed, or its schema was dropped later, give a time at which it was there with --to",
-          order_.table, found.searched_since)};
+      throw Failure{
+          fmt::format("table {} does not exist, and the WAL since {} does not show that it was dropped. Names with "
+                      "capital letters need double quotes, as in SQL. If the table was renamed, or its schema was "
+                      "dropped later, use --to with a time at which it existed",
+                      order_.table, found.searched_since)};
     return found;
   }
 
   void find_moment() {
-    console_.say(fmt::format("Searching the WAL for what has happened to {}.", order_.table));
+    console_.say(fmt::format("Searching the WAL for changes to {}.", order_.table));
     operations::Namesakes found = search();
     Namesake table = found.all.size() == 1
                          ? found.all.front()
                          : choose("Several tables have, or had, that name:", found.all, choice_of_namesake);
     order_.database = table.database;
-    // The search has ended at what it found of another one.
+    // The first search stopped at a change to another table of that name, so this table is searched again.
     if (found.all.size() > 1 && std::ranges::none_of(table.mishaps, &Mishap::is_large)) {
       order_.table = table.name;
       found = search();
@@ -145,21 +147,21 @@ class TableRestore {
     order_.aim.kind = "lsn";
     order_.aim.value = model::format_lsn(mishap.commit);
     console_.details()["undoes"] = model::encode(mishap);
-    console_.say(fmt::format("{}: {}. It comes back as it was just before.", model::on_one_line(namesake_text(table)),
-                             mishap_text(mishap)));
+    console_.say(fmt::format("{}: {}. It will be restored to its state just before that.",
+                             model::on_one_line(namesake_text(table)), mishap_text(mishap)));
   }
 
-  // Only a drop or truncation after which nothing large has happened is taken without a question.
+  // A drop or truncation is chosen without a prompt only if no large change has followed it.
   Mishap choose_mishap(const Namesake& table, const operations::Namesakes& found) {
     std::vector<Mishap> mishaps = table.mishaps;
     if (mishaps.empty())
       throw Failure{
-          fmt::format("{} was not dropped or truncated since {}, and no row was deleted or updated. For "
-                      "another moment, give --to. For a dropped partition, name that one",
+          fmt::format("{} has not been dropped or truncated since {}, and no rows were deleted or updated. To restore "
+                      "it to a specific time, use --to. To restore a dropped partition, name the partition",
                       table.name, found.searched_since)};
     const auto last = std::ranges::find_if(mishaps, &Mishap::is_large);
     if (last == mishaps.end() || last->kind == MishapKind::kChanged || !found.gap.empty())
-      return choose(fmt::format("The largest changes of {} since {}; --since searches further back:",
+      return choose(fmt::format("Largest changes to {} since {} (use --since to search further back):",
                                 model::on_one_line(namesake_text(table)), found.searched_since),
                     mishaps, choice_of_mishap);
     for (const Mishap& earlier : std::ranges::subrange(last + 1, mishaps.end())) {
@@ -173,96 +175,107 @@ class TableRestore {
     const operations::TablePlan planned = on_primary(step::kPlanTable, order_);
     order_.aim.plan = planned.recovery;
     directory_ = planned.directory;
-    console_.say(fmt::format(
-        "{}\nThat makes a private copy of the cluster on {}, in {}: {}, and what has been written since.\n"
-        "The table is copied from there with its partitions, indexes, sequences and rights, but without foreign keys "
-        "and triggers.\nIt gets {}; nothing is overwritten. When its rows are compared, the copy is removed.",
-        planned.recovery.says, members_.primary, directory_, checks::bytes_text(planned.recovery.bytes),
-        order_.new_name.empty() ? "its own name, with _restored if that is taken" : "the name " + order_.new_name));
+    console_.say(
+        fmt::format("{}\nThis creates a temporary instance on {}, in {}. It needs {} of disk space, plus whatever was "
+                    "written after the backup.\nThe table is copied from it with its partitions, indexes, sequences "
+                    "and privileges, but without foreign keys and triggers.\nThe table gets {}; nothing is "
+                    "overwritten. Once its rows are verified, the temporary instance is removed.",
+                    planned.recovery.says, members_.primary, directory_, checks::bytes_text(planned.recovery.bytes),
+                    order_.new_name.empty() ? "its original name, plus _restored if that is taken"
+                                            : "the name " + order_.new_name));
     for (const std::string& publication : planned.publications)
-      console_.say(fmt::format(
-          "Warning: the publication {} takes in new tables. Its subscribers get none of the restored rows, and you may "
-          "read and drop the table. But a write to it stops a subscriber that has no table of its name, until you "
-          "create one there.",
-          model::on_one_line(publication)));
+      console_.say(
+          fmt::format("Warning: publication {} includes new tables automatically. Its subscribers do not receive the "
+                      "restored rows, and you can safely read or drop the table. But a write to the table stops any "
+                      "subscriber that has no table of that name, until you create one there.",
+                      model::on_one_line(publication)));
   }
 
-  // A member that cannot be asked does not keep the table from the others.
+  // A standby that cannot be checked only causes a warning, so that it does not block the restore.
   void require_room(const operations::TableInCopy& table) {
     operations::Words complaints;
     for (const auto cluster = context_.read(members_.cluster); const auto& member : cluster->members) {
       const std::string& name = member.first.text;
       const bool is_primary = name == members_.primary;
       const std::string failure = failure_of([&] {
-        if (!members_.api_urls.contains(name)) throw Failure{"its server does not run, or is Patroni's"};
+        if (!members_.api_urls.contains(name))
+          throw Failure{"its PostgreSQL is not running, or is not managed by Matriarch"};
         for (const std::string& one : on(name, step::kLookForRoom, {table.size, is_primary}).complaints)
           complaints.push_back(fmt::format("{}: {}", name, one));
       });
       if (!failure.empty() && is_primary) throw Failure{failure};
-      if (!failure.empty()) console_.say(fmt::format("Warning: whether {} has room is not known: {}", name, failure));
-      // One that streams from another standby is not seen at the primary.
+      if (!failure.empty())
+        console_.say(fmt::format("Warning: could not check the free disk space on {}: {}", name, failure));
+      // A cascading standby is left out because the primary cannot see it.
       if (!is_primary && member.second.is_running() && !member.second.tags.replicatefrom())
         order_.standbys.push_back(name);
     }
     if (!complaints.empty())
-      throw Failure{"the table and its WAL do not fit on every member:\n" + operations::joined(complaints, "\n")};
+      throw Failure{"some members do not have enough disk space for the table and its WAL:\n" +
+                    operations::joined(complaints, "\n")};
   }
 
   void bring_back(const operations::RestoredCopy& copy) {
     if (copy.tables.empty())
-      throw Failure{fmt::format("there was no table {} at {}", order_.table, operations::target_text(order_.aim))};
+      throw Failure{fmt::format("table {} did not exist at {}", order_.table, operations::target_text(order_.aim))};
     const operations::TableInCopy& table = copy.tables.size() == 1
                                                ? copy.tables.front()
                                                : choose("Several tables had that name:", copy.tables, choice_in_copy);
     order_.database = table.database;
     order_.oid = table.oid;
     require_room(table);
-    say_if_interrupted("`{matriarch} events` tells if the table has come back by then. If not, the copy stays");
+    say_if_interrupted(
+        "`{matriarch} events` shows whether the table was restored by then. If not, the temporary instance is kept");
     const operations::RestoredTable restored = on_primary(step::kBringTableBack, order_);
     say_on_interrupt(nullptr);
     console_.details()["table"] = model::encode(restored);
-    console_.say(fmt::format(
-        "{} is back in the database {}. Its {} rows are those of the copy. Partitions: {}; indexes: {}; sequences: {}.",
-        model::on_one_line(restored.name), model::on_one_line(restored.database), restored.rows, restored.partitions,
-        restored.indexes, restored.sequences));
+    console_.say(
+        fmt::format("{} was restored in database {}. Its {} rows match the temporary instance. Partitions: {}; "
+                    "indexes: {}; sequences: {}.",
+                    model::on_one_line(restored.name), model::on_one_line(restored.database), restored.rows,
+                    restored.partitions, restored.indexes, restored.sequences));
     if (restored.large_objects > 0)
-      console_.say(fmt::format("{} large objects that its rows name were gone, and are back.", restored.large_objects));
+      console_.say(
+          fmt::format("{} deleted large objects that its rows refer to were also restored.", restored.large_objects));
     for (const std::string& warning : restored.warnings) console_.say("Warning: " + model::on_one_line(warning) + ".");
     if (!restored.left_out.empty())
-      console_.say("These were left out, because they involve living tables. Run those that you want again:");
+      console_.say("These statements were not run, because they involve existing tables. Run the ones that you need:");
     for (const std::string& statement : restored.left_out) console_.say("  " + statement);
   }
 
   std::string how_to_remove_copy() const {
-    return console_.in_words(fmt::format("To remove it:\n  {{matriarch}} restore --beside {} --member {} --remove",
+    return console_.in_words(fmt::format("To remove it, run:\n  {{matriarch}} restore --beside {} --member {} --remove",
                                          model::quoted_shell_word(directory_),
                                          model::quoted_shell_word(members_.primary)));
   }
 
   void say_if_interrupted(const std::string& what_stays) {
-    static std::string words;  // the signal may come when this object is gone
+    static std::string words;  // static, because the signal may arrive after this object is destroyed
     say_on_interrupt(nullptr);
-    words = fmt::format("{} ends the work within {} s. {} for another attempt. {}\n", members_.primary,
+    words = fmt::format("{} will stop the restore within {} s. {} for another attempt. {}\n", members_.primary,
                         step::kUnattendedSeconds, console_.in_words(what_stays), how_to_remove_copy());
     say_on_interrupt(words.c_str());
   }
 
-  // Returns the lines that tell what is left.
+  // Abandons the restore. Returns lines that describe what is left behind.
   std::string give_up() {
     operations::CopyLeft left;
     const std::string failure = failure_of([&] { left = on_primary(step::kGiveTableUp, order_); });
-    const std::string_view again = "If the primary lacks the table when the cluster serves again, repeat the command.";
+    const std::string_view again =
+        "If the table is missing on the primary once the cluster is available again, repeat the command.";
     if (!failure.empty())
-      return fmt::format("\n{}\nThe restored copy may be left on {}. {}", again, members_.primary,
+      return fmt::format("\n{}\nThe temporary instance may still exist on {}. {}", again, members_.primary,
                          how_to_remove_copy());
     if (!left.is_primary)
-      return fmt::format("\n{} is not the primary any more, and has removed the copy. {}", members_.primary, again);
+      return fmt::format("\n{} is no longer the primary, and has removed the temporary instance. {}", members_.primary,
+                         again);
     if (!left.stays) return {};
-    return fmt::format("\nThe restored copy stays for another attempt. {}{}",
-                       psql_.empty() ? ""
-                                     : fmt::format("To look at it or change it, on {} as PostgreSQL's user:\n  "
-                                                   "PGOPTIONS='-c default_transaction_read_only=off' {}\n",
-                                                   members_.primary, psql_),
+    return fmt::format("\nThe temporary instance is kept for another attempt. {}{}",
+                       psql_.empty()
+                           ? ""
+                           : fmt::format("To inspect or change it, run this on {} as the user that PostgreSQL runs "
+                                         "as:\n  PGOPTIONS='-c default_transaction_read_only=off' {}\n",
+                                         members_.primary, psql_),
                        how_to_remove_copy());
   }
 
@@ -271,7 +284,7 @@ class TableRestore {
   TableRequest request_;
   operations::TableOrder& order_;
   client::MemberSteps members_;
-  std::string directory_, psql_;  // of the copy
+  std::string directory_, psql_;  // of the temporary instance
   std::chrono::steady_clock::time_point told_at_ = std::chrono::steady_clock::now();
 };
 

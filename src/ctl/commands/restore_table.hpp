@@ -1,4 +1,4 @@
-// restore --table: finds the moment, asks where there is a choice, and has the primary bring the table back.
+// restore --table: finds the recovery target, prompts if there is a choice, and has the primary restore the table.
 #pragma once
 
 #include "ctl/console.hpp"
@@ -7,8 +7,8 @@
 namespace matriarch::ctl {
 
 struct TableRequest {
-  operations::TableOrder order;  // its aim has the target as the operator has given it
-  bool has_moment = false;       // otherwise it is searched for
+  operations::TableOrder order;  // its `aim` holds the recovery target that the operator gave
+  bool has_moment = false;       // otherwise the target is searched for in the WAL
   std::string since = {};
   bool may_ask = true;
 };

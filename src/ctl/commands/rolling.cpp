@@ -15,16 +15,17 @@ int run_rolling(Context& context, Words words, const std::string& summary, bool 
   Tally tally(context);
   Arguments arguments(context, "[CLUSTER_NAME]", summary);
   if (is_upgrade)
-    arguments.option("--to", version, "The version that is installed on every node, as in 15.7", "VERSION");
+    arguments.option("--to", version, "New minor version, already installed on every node, such as 15.7", "VERSION");
   else
-    arguments.option("--since", since, "Members that were restarted after this time are done", "TIME");
+    arguments.option("--since", since, "Skip members that have been restarted since this time", "TIME");
   add_attached(arguments, attached);
-  arguments.flag("--force", force, "Do not ask").rest(names);
+  arguments.flag("--force", force, "Do not ask for confirmation").rest(names);
   arguments.parse(std::move(words));
   if (is_upgrade && operations::version_number(version.value_or("")) == 0)
-    arguments.fail("--to wants the new version, as `postgres --version` prints it: 15.7");
+    arguments.fail("--to must be the new version as printed by `postgres --version`, such as 15.7");
   if (since && !model::parse_timestamp(*since))
-    arguments.fail(fmt::format("Invalid value for '--since': '{}' is no time as in 2030-05-29T04:32:00Z", *since));
+    arguments.fail(
+        fmt::format("Invalid value for '--since': '{}' is not a timestamp such as 2030-05-29T04:32:00Z", *since));
   const auto cluster = context.cluster_in(names);
   return tally.carry_out(cluster, [&] {
     Console console(context, cluster);
@@ -32,10 +33,9 @@ int run_rolling(Context& context, Words words, const std::string& summary, bool 
     const Facts facts = client::gather(context, cluster, kProbe);
     refuse_loss_of(warn_of_unkept_slots(context, facts));
     if (facts.members.size() > 1) client::tell_unlogged_tables(context, facts.cluster);
-    const bool is_sure =
-        force || tally.is_dry_run() ||
-        context.prompt().confirm(fmt::format(
-            "Restart PostgreSQL of every member of {}, one after the other, with one switchover?", cluster));
+    const bool is_sure = force || tally.is_dry_run() ||
+                         context.prompt().confirm(fmt::format(
+                             "Restart PostgreSQL on every member of {}, one at a time, with one switchover?", cluster));
     if (!is_sure) throw Aborted{};
     Operation operation(operations::RollingRestart{.to = version.value_or(""), .since = since.value_or("")});
     operation.is_dry_run = tally.is_dry_run();
@@ -53,14 +53,15 @@ int run_rolling(Context& context, Words words, const std::string& summary, bool 
 
 int run_rolling_restart(Context& context, Words words) {
   return run_rolling(context, std::move(words),
-                     "Restart PostgreSQL everywhere: standbys, a switchover, the old primary. Stops at the first doubt",
+                     "Restart PostgreSQL on all members: first the standbys, then, after a switchover, the old "
+                     "primary. Stops at the first problem",
                      false);
 }
 
 int run_upgrade_minor(Context& context, Words words) {
   return run_rolling(context, std::move(words),
-                     "Take a new minor version of PostgreSQL into use, which is installed on every node already. Stops "
-                     "at the first doubt",
+                     "Restart all members on a new PostgreSQL minor version, which must already be installed on every "
+                     "node. Stops at the first problem",
                      true);
 }
 

@@ -8,7 +8,7 @@
 namespace matriarch::ctl {
 namespace {
 
-// For a dry run. The bodies that are shown have only the step: the rest would be passwords.
+// For a dry run. The request bodies that are shown contain only the step, because the other fields are passwords.
 void say_requests(Tally& tally, const model::Cluster& cluster, const operations::Rotation& rotation) {
   const auto would_send = [&](const std::string& member, const char* step) {
     tally.send({.name = model::MemberName(member)},
@@ -33,7 +33,7 @@ int rotate_passwords(Context& context, Tally& tally, const std::string& cluster,
                    {"steps", steps}};
   if (operation.state != operations::State::kRunning) return console.exit_code(operation);
   if (tally.is_dry_run()) return say_requests(tally, *context.read(cluster), checked), 0;
-  if (!force && !context.prompt().confirm("Change them?")) throw Failure{"nothing was changed"};
+  if (!force && !context.prompt().confirm("Change these passwords?")) throw Failure{"nothing was changed"};
   operation = console.submit(std::move(operation));
   note_answers(tally, operation);
   return console.exit_code(operation);
@@ -42,7 +42,7 @@ int rotate_passwords(Context& context, Tally& tally, const std::string& cluster,
 std::string read_new_password(Context& context, const std::string& path) {
   std::string password = read_password(path, context.streams().in);
   if (!node_files::is_fit_password(password))
-    throw Failure{path + ": a password is one line of 1 to 99 printable ASCII characters"};
+    throw Failure{path + ": the password must be one line of 1 to 99 printable ASCII characters"};
   return password;
 }
 
@@ -54,28 +54,30 @@ int run_rotate_password(Context& context, Words words) {
   std::optional<std::string> cluster, password_file, timeout;
   Tally tally(context);
   Arguments arguments(context, "[superuser|replication|rewind|USER_NAME]...",
-                      "Give the cluster's own database users (default: all) new random passwords, in the database and "
-                      "on all members. If it is interrupted, run it again");
-  arguments.option("--password-file", password_file, "The new password of one user. Use - for stdin.", "FILENAME")
-      .option("--without", rotation.without, "Go on without this member, which is locked out then; may be repeated",
-              "MEMBER")
-      .option("--timeout", timeout, "How long to wait for standbys to replay the change (default 60s)")
-      .flag("--allow-plain-http", rotation.allow_plain_http, "Send passwords to APIs without TLS")
-      .option("--cluster", cluster, "Another cluster than that of the configuration")
-      .flag("--force", force, "Do not ask for confirmation at any point")
+                      "Set new random passwords for the cluster's own database users (default: all), in PostgreSQL and "
+                      "on all members.\n  If the command is interrupted, run it again");
+  arguments
+      .option("--password-file", password_file, "File with the new password for one user; - reads standard input",
+              "FILENAME")
+      .option("--without", rotation.without,
+              "Proceed without this member, which will then be locked out; can be repeated", "MEMBER")
+      .option("--timeout", timeout, "How long to wait for standbys to replay the change (default: 60s)")
+      .flag("--allow-plain-http", rotation.allow_plain_http, "Allow sending passwords to REST APIs without TLS")
+      .option("--cluster", cluster, "Cluster name (default: the configured cluster)")
+      .flag("--force", force, "Do not ask for confirmation")
       .rest(rotation.users);
   add_attached(arguments, attached);
   arguments.parse(std::move(words));
   if (host::is_pod_of_chart(context.environment()))
     throw Failure{
-        fmt::format("the Pods follow their Secret. Change a password in `secrets` or `existingSecret` of the values if "
-                    "it stands there, and else by: kubectl edit secret {}-passwords",
+        fmt::format("the Pods take their passwords from a Kubernetes Secret. If the chart's values set the password in "
+                    "`secrets` or `existingSecret`, change it there. Otherwise run: kubectl edit secret {}-passwords",
                     context.settings().scope)};
   const auto cluster_name = context.cluster_name(cluster);
   rotation.timeout_ms = duration_of(arguments, "--timeout", timeout, model::Milliseconds{60'000}).count();
-  if (password_file && rotation.users.size() != 1) arguments.fail("--password-file is for one user: name it.");
+  if (password_file && rotation.users.size() != 1) arguments.fail("--password-file requires exactly one user name.");
   if (password_file == "-" && !force && !tally.is_dry_run())
-    arguments.fail("With the password on stdin nothing can be asked: add --force.");
+    arguments.fail("Cannot ask for confirmation while reading the password from standard input. Add --force.");
   rotation.has_chosen_password = password_file.has_value();
   Operation operation(rotation);
   operation.is_attached = attached;

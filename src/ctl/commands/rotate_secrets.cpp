@@ -1,4 +1,4 @@
-// rotate-secrets: new secrets in place of all that a removed host knows.
+// rotate-secrets: replaces every secret that a removed host knows.
 #include <algorithm>
 
 #include "ctl/asking/durations.hpp"
@@ -10,9 +10,9 @@
 namespace matriarch::ctl {
 namespace {
 
-// The primary logs in at each PgBouncer that it lists, and would bring the console's new password to a removed host.
-// One that is cut off loses its role too, by which it reads the users' hashes.
-// REQUIRES: every member is there, as the operation's check demands.
+// The primary logs in to each listed PgBouncer, and would send the console's new password to a removed host. A router
+// that is locked out also loses its database role, with which it reads the users' password hashes.
+// REQUIRES: every member is present, which the operation's check ensures.
 void forget_lost_routers(Context& context, const operations::Renewal& renewal) {
   const auto view = context.read(context.cluster_name({}));
   client::Changes changes(context, false);
@@ -21,9 +21,9 @@ void forget_lost_routers(Context& context, const operations::Renewal& renewal) {
     const bool is_orphan =
         !renewal.only_finishes && !router.beside.empty() && view->find(model::MemberName(router.beside)) == nullptr;
     if (!is_cut_off && !is_orphan) continue;
-    context.progress() << (is_cut_off ? fmt::format("{} is cut off:\n", router.title())
-                                      : fmt::format("{} ran beside {}, which is no member any more:\n", router.title(),
-                                                    router.beside));
+    context.progress() << (is_cut_off ? fmt::format("{} is being locked out:\n", router.title())
+                                      : fmt::format("{} ran on the host of {}, which is no longer a member:\n",
+                                                    router.title(), router.beside));
     routers::RouteOptions removal{
         .words = {std::string(to_text(router.kind))}, .name = router.host_name(), .removes = true};
     if (router.is_pooler()) removal.pool = to_text(router.pool);
@@ -35,15 +35,16 @@ int renew_secrets(Context& context, Console& console, const operations::Renewal&
   const auto found = console.find(operations::kRenewal);
   if (found && found->state != operations::State::kEnded) {
     if (std::get<operations::Renewal>(found->kind).only_finishes != renewal.only_finishes)
-      throw Failure{fmt::format("`{}` has not ended. See it go on: {} operation resume", operations::command_of(*found),
-                                context.invocation())};
+      throw Failure{fmt::format("`{}` has not finished. To continue it, run: {} operation resume",
+                                operations::command_of(*found), context.invocation())};
     return console.go_on(*found, {});
   }
   Operation operation = console.check(Operation(renewal));
   if (operation.state != operations::State::kRunning) return console.exit_code(operation);
   for (const std::string& line : operations::plan_in_words(operation)) console.say(line);
   if (context.is_dry_run()) return 0;
-  const char* question = renewal.only_finishes ? "Lock out all that have only the former one?" : "Renew all secrets?";
+  const char* question = renewal.only_finishes ? "Lock out everything that has only the old CA certificate or secret?"
+                                               : "Rotate all secrets?";
   if (!force && !context.prompt().confirm(question)) throw Aborted{};
   forget_lost_routers(context, renewal);
   return console.exit_code(console.submit(std::move(operation)));
@@ -56,22 +57,22 @@ int run_rotate_secrets(Context& context, Words words) {
   bool force = false;
   std::optional<std::string> timeout;
   Arguments arguments(context, "",
-                      "Renew all that a removed host knows, while the cluster serves: the passwords of the API, of the "
-                      "cluster's database users and of PgBouncer's console, the store's secret, and the authority. "
-                      "Run it on a member's host. If it fails, run it again");
+                      "Replace every secret that a removed host knows, without downtime: the passwords of the REST "
+                      "API, the cluster's database users\n  and PgBouncer's console, the store's secret, and the CA. "
+                      "Run this on a member's host. If it fails, run it again");
   arguments
       .flag("--finish", renewal.only_finishes,
-            "Stop trusting the former authority, or list who still needs the new one")
+            "Stop trusting the old CA, or list who still needs the new CA certificate")
       .option("--without", renewal.without,
-              "Lock out this stream of a replication client, or with --finish this router; may be repeated", "NAME")
-      .option("--timeout", timeout, "How long to wait for standbys to replay new passwords (default 60s)")
-      .flag("--allow-plain-http", renewal.allow_plain_http, "Send secrets to APIs without TLS")
-      .flag("--force", force, "Do not ask");
+              "Lock out this replication client or, with --finish, this router; can be repeated", "NAME")
+      .option("--timeout", timeout, "How long to wait for standbys to replay the new passwords (default: 60s)")
+      .flag("--allow-plain-http", renewal.allow_plain_http, "Allow sending secrets to REST APIs without TLS")
+      .flag("--force", force, "Do not ask for confirmation");
   arguments.parse(std::move(words));
   if (host::is_pod_of_chart(context.environment()))
     throw Failure{
-        fmt::format("the Pods follow their Secret. Change a password in `secrets` or `existingSecret` of the values if "
-                    "it stands there, and else by: kubectl edit secret {}-passwords",
+        fmt::format("the Pods take their passwords from a Kubernetes Secret. If the chart's values set the password in "
+                    "`secrets` or `existingSecret`, change it there. Otherwise run: kubectl edit secret {}-passwords",
                     context.settings().scope)};
   renewal.timeout_ms = duration_of(arguments, "--timeout", timeout, model::Milliseconds{60'000}).count();
   Console console(context, context.cluster_name({}));

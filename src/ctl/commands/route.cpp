@@ -1,4 +1,5 @@
-// route: a way in that follows the primary, set up on this host. Run again, it changes only what is missing.
+// route: sets up, on this host, a connection method that follows the primary. A second run changes only what is
+// missing.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 #include <cstring>
@@ -23,39 +24,40 @@ namespace {
 
 routers::RouteOptions read_route_options(Context& context, Words words) {
   routers::RouteOptions options;
-  Arguments arguments(
-      context, "[pgbouncer | haproxy | direct | vip ADDRESS | console [COMMAND]]",
-      "Set up a way in that follows the primary, on this host. Without one, list the ways in. `console` "
-      "opens that of this host's PgBouncer (/usr/share/doc/matriarch/connecting.md)");
+  Arguments arguments(context, "[pgbouncer | haproxy | direct | vip ADDRESS | console [COMMAND]]",
+                      "Set up a connection method on this host that follows the primary. Without an argument, list the "
+                      "connection methods.\n  `console` opens the admin console of this host's PgBouncer "
+                      "(/usr/share/doc/matriarch/connecting.md)");
   arguments.rest(options.words)
-      .option(
-          "--port", options.port,
-          "Where clients connect [default: 6432; 6433 for a transaction pool; for HAProxy 5000, and 5001 for reading]",
-          "INTEGER")
-      .option("--pool", options.pool,
-              "pgbouncer: a client keeps its connection for a session, or a transaction [default: session]",
-              "[session|transaction]")
-      .option("--listen", options.listen, "The one address where clients connect, such as localhost [default: all]",
-              "ADDRESS")
+      .option("--port", options.port,
+              "Port for clients (default: 6432; 6433 for a transaction pool; for HAProxy 5000, and 5001 for reads)",
+              "INTEGER")
+      .option("--pool", options.pool, "pgbouncer: pool mode (default: session)", "[session|transaction]")
+      .option("--listen", options.listen, "Listen only on this address, such as localhost (default: all)", "ADDRESS")
       .option("--clients", options.clients,
-              "Admit this network too, beside those of pg_hba; may be repeated. `none` ends that", "NETWORK")
+              "Allow this network in addition to those in pg_hba; can be repeated, and `none` clears the list",
+              "NETWORK")
       .option("--address", options.address,
-              "Where the nodes reach this host [default: of the interface that leads out]")
-      .option("--lag", options.lag, "haproxy: a standby that is further behind gets no new sessions [default: 10MB]",
-              "SIZE")
-      .option("--tls-name", options.tls_names, "pgbouncer: another name for its certificate; may be repeated")
-      .option("--interface", options.interface, "vip: the interface [default: that of the address's network]", "NAME")
-      .flag("--risk-logins-without-password", options.risks_trust, "Go on although pg_hba trusts this host's address")
+              "Address at which the nodes reach this host (default: the address of the outgoing interface)")
+      .option("--lag", options.lag,
+              "haproxy: maximum replication lag of a standby that gets new sessions (default: 10MB)", "SIZE")
+      .option("--tls-name", options.tls_names, "pgbouncer: additional host name for its certificate; can be repeated")
+      .option("--interface", options.interface,
+              "vip: network interface (default: the interface of the address's network)", "NAME")
+      .flag("--risk-logins-without-password", options.risks_trust,
+            "Proceed even though pg_hba trusts this host's address")
       .flag("--risk-bypassing-hba", options.risks_bypass,
-            "haproxy: go on although it lets in users whom pg_hba keeps out")
+            "haproxy: proceed even though it admits users that pg_hba rejects")
       .flag("--risk-lost-session-state", options.risks_state,
-            "With --pool transaction: go on although no error tells a client that its SET is lost")
+            "With --pool transaction: proceed even though clients get no error when their SET is lost")
       .flag("--risk-partial-pipelines", options.risks_pipelines,
-            "With --pool transaction: accept PgBouncer before 1.21, which can commit half of a pipeline")
+            "With --pool transaction: accept PgBouncer older than 1.21, which can commit part of a pipeline")
       .flag("--force", options.force,
-            "Do not ask before a router of version 0.4.0 excludes clients or changes its pool")
-      .flag("--remove", options.removes, "Take it away again")
-      .option("--name", options.name, "The router's host [default: this one]; with --remove, one that is gone", "HOST");
+            "Do not ask for confirmation when a router set up by version 0.4.0 will exclude clients or change its pool "
+            "mode")
+      .flag("--remove", options.removes, "Remove the router or virtual IP")
+      .option("--name", options.name,
+              "The router's host; with --remove, this can be a host that is gone (default: this host)", "HOST");
   arguments.parse(std::move(words));
   const std::string way = options.way();
   const bool is_vip = way == "vip", is_service = model::parse_router_kind(way).has_value();
@@ -64,7 +66,7 @@ routers::RouteOptions read_route_options(Context& context, Words words) {
   if (is_vip && !options.removes && options.words.size() < 2) arguments.fail("Missing argument 'ADDRESS'.");
   arguments.allow_at_most((is_vip && !options.removes) || way == "console" ? 2 : 1, options.words);
   const auto refuse = [&](const char* option, bool is_given, bool fits) {
-    if (is_given && !fits) arguments.fail(fmt::format("Option '{}' has no meaning here.", option));
+    if (is_given && !fits) arguments.fail(fmt::format("Option '{}' does not apply to this command line.", option));
   };
   const bool gets_port = is_service && way != "direct" && !options.removes;
   refuse("--port", options.port.has_value(), gets_port);
@@ -93,12 +95,12 @@ routers::RouteOptions read_route_options(Context& context, Words words) {
         fmt::format("Invalid value for '--listen': '{}' is not an IP address, localhost or all.", *options.listen));
   for (const std::string& network : options.clients) {
     if (network != "none" && !model::parse_network(network))
-      arguments.fail(fmt::format("Invalid value for '--clients': '{}' is not a network as in 10.0.0.0/24.", network));
+      arguments.fail(fmt::format("Invalid value for '--clients': '{}' is not a network such as 10.0.0.0/24.", network));
   }
   if (options.lag && !routers::is_lag(*options.lag))
-    arguments.fail(fmt::format("Invalid value for '--lag': '{}' is not a size as in 10MB.", *options.lag));
+    arguments.fail(fmt::format("Invalid value for '--lag': '{}' is not a size such as 10MB.", *options.lag));
   if (const std::string host = options.name.value_or(host::host_name()); is_service && !host::is_plain_name(host))
-    arguments.fail(fmt::format("'{}' is no name for a host: choose one with --name", host));
+    arguments.fail(fmt::format("'{}' is not a valid host name for a router. Set one with --name", host));
   return options;
 }
 
@@ -106,7 +108,7 @@ int list_ways_in(Context& context) {
   const std::string cluster = context.cluster_name(std::nullopt);
   const Facts facts = client::gather(context, cluster, kProbe);
   if (!facts.store_answered())
-    throw Failure{fmt::format("{} does not answer: {}", facts.store_kind, facts.store_error), 3};
+    throw Failure{fmt::format("{} does not respond: {}", facts.store_kind, facts.store_error), 3};
   context.out() << ways_in_text(facts);
   if (!context.answers_in_json()) return 0;
   auto document = context.begin_document("route", cluster);
@@ -115,9 +117,10 @@ int list_ways_in(Context& context) {
   return 0;
 }
 
-// This process becomes psql, in the console of this host's PgBouncer. With a command, psql runs only that.
-// `pool` chooses among two; empty: the first.
-// It asks no member, unless this host has the PgBouncers of several clusters: it is needed most when they are down.
+// Replaces this process by psql, connected to the console of this host's PgBouncer. With a command, psql runs only that
+// command. `pool` selects one of two pools; if it is empty, the first is used.
+// No member is contacted, unless this host has the PgBouncers of several clusters: the console is needed most when the
+// members are down.
 [[noreturn]] void open_console(Context& context, const std::string& pool, const std::string& command) {
   namespace fs = std::filesystem;
   std::vector<fs::path> sockets;
@@ -140,8 +143,9 @@ int list_ways_in(Context& context) {
     const routers::RouterService service(context, nothing, context.cluster_name(std::nullopt), way);
     std::erase_if(sockets, [&](const fs::path& one) { return one.parent_path() != service.run_directory(); });
   }
-  if (sockets.empty()) throw Failure{"no PgBouncer of `route` runs on this host: systemctl status 'matriarch-*'"};
-  if (!system::find_program("psql")) throw Failure{"this needs psql: install the package postgresql-client"};
+  if (sockets.empty())
+    throw Failure{"no PgBouncer set up by `route` is running on this host. Check with: systemctl status 'matriarch-*'"};
+  if (!system::find_program("psql")) throw Failure{"psql was not found. Install the package postgresql-client"};
   const fs::path& socket = sockets.front();
   Words line{"runuser",
              "-u",
@@ -175,7 +179,8 @@ int run_route(Context& context, Words words) {
   const bool is_of_chart = host::is_pod_of_chart(context.environment());
   if (is_of_chart && !options.words.empty() && (options.way() != "pgbouncer" || !options.name))
     throw Failure{
-        "in a Pod of the chart the ways in are its Services. For PgBouncer, set pooler.replicas in the values"};
+        "with the Helm chart, clients connect through its Services. To add PgBouncer, set pooler.replicas in the "
+        "chart's values"};
   if (!options.words.empty() && !is_of_chart) context.require_root();
   if (options.way() == "console")
     open_console(context, options.pool.value_or(""), options.words.size() > 1 ? options.words[1] : "");

@@ -27,8 +27,8 @@ json::array rules_json() {
 
 int run_rules(Context& context, Words words) {
   bool markdown = false;
-  Arguments arguments(context, "", "The tables of rules by which every decision is made, in their order");
-  arguments.flag("--markdown", markdown, "As Markdown, for documents").parse(std::move(words));
+  Arguments arguments(context, "", "List the rules by which agents make every decision, in order of evaluation");
+  arguments.flag("--markdown", markdown, "Print as Markdown").parse(std::move(words));
   if (context.answers_in_json()) context.print_json(rules_json());
   else context.out() << (markdown ? rules::as_markdown(rules::the_house()) : rules::as_text(rules::the_house()));
   return 0;

@@ -13,7 +13,8 @@ namespace {
 namespace json = boost::json;
 using namespace std::chrono_literals;
 
-// The operation belongs to the site that has the primary. From the other one, it is asked for by that site's API.
+// The operation runs at the site that has the primary. From the other site, it is requested through the primary site's
+// REST API.
 class RemoteMove {
  public:
   RemoteMove(Context& context, Console& console, model::OtherSite other)
@@ -25,18 +26,19 @@ class RemoteMove {
     const std::string id = model::text_at(told, "id");
     while (model::text_at(told, "state") == "running" && model::object_at(told, "offers").empty()) {
       told = post("matriarch/operation/follow", {{"from_line", model::value_at(told, "next_line")}});
-      if (model::text_at(told, "id") != id) throw Failure{"another operation has begun there: see `status`", 4};
+      if (model::text_at(told, "id") != id)
+        throw Failure{"another operation has started at the other site. See `status`", 4};
       for (const std::string& line : model::field_at<Words>(told, "lines")) console_.say(line);
     }
     console_.details()["operation"] = told;
     if (const std::string failure = model::text_at(told, "failure"); !failure.empty()) throw Failure{failure};
     if (model::text_at(told, "state") != "ended" || model::flag_at(told, "goes_back"))
-      throw Failure{"the primary has not moved: see `status` at the other site", 4};
+      throw Failure{"the primary was not moved. Run `status` at the other site", 4};
     return 0;
   }
 
  private:
-  // Whoever has answered is asked first the next time.
+  // The member that responds stays at the front, so that it is tried first next time.
   json::object post(const std::string& endpoint, const json::object& body) {
     std::string silence;
     for (std::size_t tried = 0; tried < other_.members.size(); ++tried) {
@@ -47,12 +49,14 @@ class RemoteMove {
                                          .body = model::write_json(body),
                                          .timeout = 15s});
       if (answer && answer->status < 300) return model::read_json_object(answer->body);
-      if (answer && answer->status != 503) throw Failure{fmt::format("{} refuses: {}", member.name, answer->body)};
+      if (answer && answer->status != 503)
+        throw Failure{fmt::format("{} refused the request: {}", member.name, answer->body)};
       silence += fmt::format("\n  {}: {}", member.name, describe(answer));
       std::ranges::rotate(other_.members, other_.members.begin() + 1);
     }
     throw Failure{
-        "the other site does not answer:" + silence + "\n`status` shows which site leads, and what can be done", 4};
+        "the other site does not respond:" + silence + "\n`status` shows which site has the primary, and your options",
+        4};
   }
 
   Context& context_;
@@ -71,7 +75,7 @@ int check_and_submit(Context& context, Console& console, Operation operation, bo
 int move_primary(Context& context, Console& console, const OperationOptions& options, bool accepts_loss) {
   const auto found = console.find(operations::kSiteMove);
   if (found && found->state != operations::State::kEnded) return console.go_on(*found, options);
-  if (options.rollback) throw Failure{"no move is under way at this site"};
+  if (options.rollback) throw Failure{"no site move is in progress at this site"};
   const json::object dynamic = context.read(context.cluster_name({}))->configuration();
   const model::OtherSite other = model::other_site_in(dynamic);
   if (!other.exists() || model::site_leads(dynamic)) {
@@ -82,7 +86,7 @@ int move_primary(Context& context, Console& console, const OperationOptions& opt
   if (context.is_dry_run() || !options.force) remote.run(true, accepts_loss);
   if (context.is_dry_run()) return 0;
   if (!options.force && !context.prompt().confirm("Move the primary to this site?")) throw Aborted{};
-  say_on_interrupt("The move goes on. `status` shows how far it is.\n");
+  say_on_interrupt("The move continues in the background. `status` shows its progress.\n");
   return remote.run(false, accepts_loss);
 }
 
@@ -91,10 +95,12 @@ int move_primary(Context& context, Console& console, const OperationOptions& opt
 int run_site_move(Context& context, Words words) {
   OperationOptions options;
   bool accepts_loss = false;
-  Arguments arguments(context, "", "Move the primary to the other site, with every commit. Run it at either site");
-  arguments.flag("--rollback", options.rollback, "Call off a move that waits, at the site that had the primary")
-      .flag("--accept-loss", accepts_loss, "Go on although the other site lacks logical slots")
-      .flag("--force", options.force, "Do not ask");
+  Arguments arguments(context, "",
+                      "Switch the primary over to the other site, without losing commits. Run this at either site");
+  arguments
+      .flag("--rollback", options.rollback, "Cancel a move that is waiting; run this at the site that had the primary")
+      .flag("--accept-loss", accepts_loss, "Proceed even though the other site lacks some logical replication slots")
+      .flag("--force", options.force, "Do not ask for confirmation");
   arguments.parse(std::move(words));
   Console console(context, context.cluster_name({}));
   return console.carry_out([&] { return move_primary(context, console, options, accepts_loss); });
@@ -103,14 +109,16 @@ int run_site_move(Context& context, Words words) {
 int run_site_follow(Context& context, Words words) {
   OperationOptions options;
   std::optional<std::string> bin_dir;
-  Arguments arguments(context, "",
-                      "Make this site follow the other one again. It says what only this site has, and discards that. "
-                      "After a major upgrade over there, it copies every member anew");
-  arguments.option("--bin-dir", bin_dir, "After a major upgrade: where the new programs are", "DIRECTORY")
-      .option("--without", options.without, "Go on without this member, whatever only it has; may be repeated", "NAME")
-      .flag("--force", options.force, "Do not ask");
+  Arguments arguments(
+      context, "",
+      "Make this site a standby cluster of the other site again. Commits that exist only here are reported, and then "
+      "discarded.\n  After a major upgrade of the other site, every member is reinitialized");
+  arguments.option("--bin-dir", bin_dir, "After a major upgrade: directory of the new PostgreSQL binaries", "DIRECTORY")
+      .option("--without", options.without,
+              "Proceed without this member, and give up any commits that only it has; can be repeated", "NAME")
+      .flag("--force", options.force, "Do not ask for confirmation");
   arguments.parse(std::move(words));
-  if (bin_dir && !bin_dir->starts_with('/')) arguments.fail("--bin-dir is a whole path");
+  if (bin_dir && !bin_dir->starts_with('/')) arguments.fail("--bin-dir must be an absolute path");
   Console console(context, context.cluster_name({}));
   return console.carry_out([&] {
     const auto found = console.find(operations::kSiteFollow);
@@ -119,15 +127,15 @@ int run_site_follow(Context& context, Words words) {
     follow.bin_dir = bin_dir.value_or("");
     follow.without = options.without;
     return check_and_submit(context, console, Operation(follow), options.force,
-                            "Discard whatever the other site lacks, and follow it?");
+                            "Discard the commits that the other site lacks, and replicate from it?");
   });
 }
 
 int run_site_forget(Context& context, Words words) {
   bool force = false;
   Arguments arguments(context, "",
-                      "Stop looking after the other site, and keeping WAL for it. Nothing is changed there");
-  arguments.flag("--force", force, "Do not ask");
+                      "Stop monitoring the other site and retaining WAL for it. Nothing is changed at that site");
+  arguments.flag("--force", force, "Do not ask for confirmation");
   arguments.parse(std::move(words));
   const std::string name = context.cluster_name({});
   Console console(context, name);
@@ -137,20 +145,22 @@ int run_site_forget(Context& context, Words words) {
     const model::OtherSite other = model::other_site_in(cluster->configuration());
     if (!other.exists()) return console.say("This cluster has no other site."), 0;
     if (other.closed != model::Closed::kNo)
-      throw Failure{"this site is closed, and would open: first `site follow`, or `promote-cluster`"};
+      throw Failure{
+          "this site is blocking writes, and would accept them again if it forgot the other site. Run `site follow` or "
+          "`promote-cluster` first"};
     if (!model::site_leads(cluster->configuration()) && !client::is_forgotten_by(context, other))
       throw Failure{
-          "the other site could not learn of a later promotion here. Run this there first, or, if that site is lost, "
-          "`promote-cluster` here"};
+          "the other site would not notice if this site were promoted later. Run `site forget` there first or, if that "
+          "site is lost, run `promote-cluster` here"};
     console.say(
-        "If the other site is promoted afterwards, this one will not learn of it. Stop its services, or `leave` "
-        "there.");
+        "This site will no longer notice if the other site is promoted. Stop the services there, or run `leave` on its "
+        "hosts.");
     if (context.is_dry_run()) return 0;
     if (!force && !context.prompt().confirm("Forget the other site?")) throw Aborted{};
     client::write_configuration(context, name, *cluster, operations::without_other_site(cluster->configuration()));
     console.say(
-        "The other site is forgotten. Its hosts have this cluster's secrets: `{matriarch} rotate-secrets` renews "
-        "them.");
+        "The other site has been forgotten. Its hosts still have this cluster's secrets; to replace them, run "
+        "`{matriarch} rotate-secrets`.");
     return 0;
   });
 }

@@ -56,10 +56,10 @@ int run_status(Context& context, Words words) {
   bool quiet = false, is_public = false;
   std::optional<std::string> format, probe, events_wanted;
   Watch watch;
-  Arguments arguments(context, "[CLUSTER_NAMES]...", "Who leads, what is wrong first, what can be lost. Exit code: 0 fine, 1 attention, 2 bad, 3 unknown");
-  arguments.option("-f,--format", format, "Output format: pretty, json, yaml").flag("-q,--quiet", quiet, "Only the exit code")
-      .flag("--public", is_public, "Only what anybody may see: no users or applications of sessions")
-      .option("--probe-timeout", probe, "How long to wait for members (default 1.5s)").option("--events", events_wanted, "How many of the last events [default: 5]", "INTEGER");
+  Arguments arguments(context, "[CLUSTER_NAMES]...", "Show cluster health, problems and next steps.\n  Exit code: 0 healthy, 1 needs attention, 2 critical, 3 unknown");
+  arguments.option("-f,--format", format, "Output format: pretty, json, yaml").flag("-q,--quiet", quiet, "Print nothing, and only set the exit code")
+      .flag("--public", is_public, "Omit sensitive details: the users and applications of sessions")
+      .option("--probe-timeout", probe, "How long to wait for each member to respond (default: 1.5s)").option("--events", events_wanted, "Number of recent events to show (default: 5)", "INTEGER");
   watch.add_to(arguments);
   arguments.rest(names).parse(std::move(words));
   watch.check(arguments);

@@ -65,10 +65,10 @@ model::Cluster members_with_servers(Context& context) {
 
 // Of the store's other members, and of their agents: in failsafe mode or a pause, a primary serves without any store.
 std::string objection_to_recovery(Context& context, const client::StoreOperations& store) {
-  if (std::string objection = answer_of(store.objection_to_recovery()); !objection.empty()) return "the majority is not lost: " + objection;
+  if (std::string objection = answer_of(store.objection_to_recovery()); !objection.empty()) return "the store has not lost its quorum: " + objection;
   const Facts facts = client::ask_without_store(context, context.cluster_name({}), members_with_servers(context), kProbe);
   const std::string rival = checks::sign_of_another_primary(facts, context.settings().name.text);
-  if (!rival.empty()) return rival + ": mend the network, or first stop its service and its PostgreSQL";
+  if (!rival.empty()) return rival + ". Repair the network, or first stop that member's service and PostgreSQL";
   // Their stores run, and would elect a primary of their own once they reach each other.
   // Hosts that have come back empty elect none.
   std::vector<std::string> living;
@@ -79,25 +79,24 @@ std::string objection_to_recovery(Context& context, const client::StoreOperation
     has_data = has_data || !member.live.system_id.empty();
   }
   if (!has_data || 2 * (living.size() + 1) <= facts.members.size()) return {};
-  return fmt::format("the majority is not lost: the agents of {} answer, and only their stores cannot be reached. Mend the network", fmt::join(living, ", "));
+  return fmt::format("the store has not lost its quorum: the agents on {} respond, and only their stores are unreachable. Repair the network", fmt::join(living, ", "));
 }
 
 // Its service cannot be stopped by hand. The next start asks the other members again, and recovers.
 void recover_in_pod(Context& context, const client::StoreOperations& store, bool force, bool risks_two_primaries) {
   const auto status = model::decode<model::StoreStatus>(answer_of(store.status()));
-  if (status.has_leader || (status.leader_seen && !risks_two_primaries)) throw Failure{"the majority is not lost: the store has a leader. Nothing was changed"};
+  if (status.has_leader || (status.leader_seen && !risks_two_primaries)) throw Failure{"the store has not lost its quorum: it has a leader. Nothing was changed"};
   const std::string name = context.settings().name.text;
-  const std::string warning = fmt::format("This starts {0} anew as the only member of a new store, which the other Pods then join. Lost is whatever only they have:\n"
-                                          "do it on the Pod that was in use last, and only when the hosts of the lost ones are off or their volumes are gone.\n", name);
-  if (!ask_first(context, force, warning, "Make a new store of this Pod alone?")) return;
+  const std::string warning = fmt::format("This restarts {0} as the only member of a new store, which the other Pods then join. Anything that only those Pods have is lost.\nDo this on the Pod that was in use last, and only if the hosts of the lost Pods are off or their volumes are gone.\n", name);
+  if (!ask_first(context, force, warning, "Create a new store with only this Pod?")) return;
   answer_of(store.request_recovery(risks_two_primaries));
-  fmt::print(context.out(), "{0} starts anew, and recovers unless another Pod objects: kubectl logs {0}. Then see `matriarch status`\n", name);
+  fmt::print(context.out(), "{0} is restarting, and will recover the store unless another Pod objects. Watch it with `kubectl logs {0}`, then run `matriarch status`\n", name);
 }
 
 }  // namespace
 
 int run_store_status(Context& context, Words words) {
-  Arguments arguments(context, "", "Members of the store, who leads, who does not answer. Exit code 1 without a leader, or when a voting member is missing or behind");
+  Arguments arguments(context, "", "Show the members of the embedded store, its Raft leader, and which members are unreachable.\n  Exit code: 1 if there is no leader, or a voting member is missing or behind");
   parse_step(arguments, "", std::move(words));
   const auto store = context.embedded_store();
   const auto status = answer_of(store.status());
@@ -109,15 +108,14 @@ int run_store_status(Context& context, Words words) {
 int run_store_add(Context& context, Words words) {
   Tally tally(context);
   Arguments arguments(context, "ADDRESS",
-                      "Let the node at this Raft address (its embedded.advertise) into the store. It must be running and belong to no cluster.\n"
-                      "  A node whose embedded.peers names any member joins by itself; this is for one whose list leads nowhere.");
+                      "Add the node at this Raft address (its embedded.advertise) to the store. The node must be running, and not belong to a cluster.\n  Nodes normally join automatically. Use this command if a node cannot reach any member in its embedded.peers.");
   const auto address = parse_step(arguments, "ADDRESS", std::move(words));
   return tally.carry_out(context.cluster_name({}), [&] {
     const auto store = context.embedded_store();
     tally.details["member"] = address;
-    if (context.is_dry_run()) return fmt::print(context.out(), "The node at {} would become a member of the store\n", address), 0;
+    if (context.is_dry_run()) return fmt::print(context.out(), "The node at {} would be added to the store\n", address), 0;
     answer_of(store.add(address));
-    fmt::print(context.out(), "The node at {} is a member of the store\n", address);
+    fmt::print(context.out(), "The node at {} is now a member of the store\n", address);
     return 0;
   });
 }
@@ -126,15 +124,14 @@ int run_store_remove(Context& context, Words words) {
   bool force = false;
   Tally tally(context);
   Arguments arguments(context, "MEMBER",
-                      "Take a member (its name, address or id) out of the store, with its vote. Refused when those that remain would be no majority.");
+                      "Remove a member, given by name, address or ID, from the store. Refused if the remaining members would not have a quorum");
   arguments.flag("--force", force, "Do not ask for confirmation");
   const auto member = parse_step(arguments, "MEMBER", std::move(words));
   return tally.carry_out(context.cluster_name({}), [&] {
     const auto store = context.embedded_store();
     const bool goes_on = ask_first(context, force,
-        fmt::format("{} loses its vote and its copy of the store is of no use any more. Its service ends; its data are not touched.\n"
-                    "To let it back in, its consensus directory must be moved away first.\n", member),
-        fmt::format("Take {} out of the store?", member));
+        fmt::format("{} will lose its vote, and its copy of the store becomes unusable. Its service will stop; its PostgreSQL data is not touched.\nBefore it can rejoin, its consensus directory must be moved aside.\n", member),
+        fmt::format("Remove {} from the store?", member));
     if (!goes_on) return 0;
     const auto members = context.store_members().value_or(StoreMembers());
     const auto* known = members.find(member);
@@ -143,26 +140,26 @@ int run_store_remove(Context& context, Words words) {
     answer_of(store.remove(member));
     if (known != nullptr && !is_this_node) client::mark_as_removed(context, known->name);
     tally.details["member"] = member;
-    fmt::print(context.out(), "{} was taken out of the store\n", member);
+    fmt::print(context.out(), "{} was removed from the store\n", member);
     return 0;
   });
 }
 
 int run_store_snapshot(Context& context, Words words) {
-  bool force = false;
+  bool overwrites = false;
   Tally tally(context);
-  Arguments arguments(context, "FILE", "Write all keys of the store with their revisions to a file");
-  arguments.flag("--force", force, "Replace the file if it exists");
+  Arguments arguments(context, "FILE", "Save all keys of the store, with their revisions, to a file");
+  arguments.flag("--overwrite", overwrites, "Replace the file if it exists");
   const auto file = parse_step(arguments, "FILE", std::move(words));
   return tally.carry_out(context.cluster_name({}), [&] {
     std::error_code failed;
-    if (!force && std::filesystem::exists(file, failed)) throw Failure{fmt::format("{} exists; --force replaces it", file)};
+    if (!overwrites && std::filesystem::exists(file, failed)) throw Failure{fmt::format("{} already exists. To replace it, add --overwrite", file)};
     const auto store = context.embedded_store();
     tally.details["file"] = file;
     if (context.is_dry_run()) return fmt::print(context.out(), "{} would be written\n", file), 0;
     const auto bytes = answer_of(store.snapshot(file));
     tally.details["bytes"] = bytes;
-    fmt::print(context.out(), "{} bytes in {}\n", bytes, file);
+    fmt::print(context.out(), "Wrote {} bytes to {}\n", bytes, file);
     return 0;
   });
 }
@@ -170,24 +167,22 @@ int run_store_snapshot(Context& context, Words words) {
 int run_store_restore(Context& context, Words words) {
   bool force = false, all_keys = false;
   Tally tally(context);
-  Arguments arguments(context, "FILE", "Replace the keys of the running store by those of a snapshot");
+  Arguments arguments(context, "FILE", "Replace the keys of the running store with those in a snapshot");
   arguments
-      .flag("--all-keys", all_keys, "Also set back the synchronous state, positions and history: for data that went back too")
+      .flag("--all-keys", all_keys, "Also restore the synchronous state, WAL positions and history; use this if the PostgreSQL data was restored too")
       .flag("--force", force, "Do not ask for confirmation");
   const auto file = parse_step(arguments, "FILE", std::move(words));
   return tally.carry_out(context.cluster_name({}), [&] {
     const auto store = context.embedded_store();
     answer_of(store.check_snapshot(file));
-    const std::string what_stays = all_keys ? "" : "The synchronous state, positions and history stay where the store's are newer.\n";
+    const std::string what_stays = all_keys ? "" : "The synchronous state, WAL positions and history keep their current values where those are newer.\n";
     const bool goes_on = ask_first(context, force,
-        fmt::format("The keys of the store are replaced by what {} holds; whatever changed since is lost.\n{}"
-                    "A synchronous state from before a failover, or before a change of the synchronous standby, may let a node lead that\n"
-                    "lacks commits. All leases end: a running primary takes the lock anew, or stops.\n", file, what_stays),
+        fmt::format("The keys of the store will be replaced with those in {}, and all later changes will be lost.\n{}If the restored synchronous state predates a failover or a change of the synchronous standby, a node that lacks commits\nmay be promoted. All leases will end, so a running primary either reacquires the leader lock or stops.\n", file, what_stays),
         "Replace the content of the store?");
     if (!goes_on) return 0;
     answer_of(store.restore(file, all_keys));
     tally.details["file"] = file;
-    fmt::print(context.out(), "The store holds what {} held\n{}", file, what_stays);
+    fmt::print(context.out(), "The store was restored from {}\n{}", file, what_stays);
     return 0;
   });
 }
@@ -196,31 +191,26 @@ int run_store_recover(Context& context, Words words) {
   bool force = false, risks_two_primaries = false;
   Tally tally(context);
   Arguments arguments(context, "",
-                      "When a majority of the members is gone for good: make this node the only member of a cluster of its own, with what its\n"
-                      "  log holds. The node's service must be stopped. The others join anew, after their consensus directories were removed.");
+                      "Recover from a permanent loss of quorum: make this node the only member of a new cluster, with the keys in its own Raft log.\n  Stop the node's service first. The other nodes can rejoin after their consensus directories have been removed.");
   arguments.flag("--force", force, "Do not ask for confirmation")
-      .flag("--risk-two-primaries", risks_two_primaries, "Go on although a member that answers knows a living majority, or is a primary");
+      .flag("--risk-two-primaries", risks_two_primaries, "Proceed even though a reachable member reports a running majority, or is a primary");
   parse_step(arguments, "", std::move(words));
   return tally.carry_out(context.cluster_name({}), [&] {
     const auto store = context.embedded_store();
     if (host::is_pod_of_chart(context.environment())) return recover_in_pod(context, store, force, risks_two_primaries), 0;
     answer_of(store.check_recovery());
     if (const auto objection = risks_two_primaries ? "" : objection_to_recovery(context, store); !objection.empty()) {
-      throw Failure{fmt::format("{}.\nNothing was changed. A recovery would make a second cluster, with a primary of its own; to insist: --risk-two-primaries", objection)};
+      throw Failure{fmt::format("{}.\nNothing was changed, because a recovery would create a second cluster with its own primary. To override this check, add --risk-two-primaries", objection)};
     }
     const auto& embedded = std::get<model::EmbeddedStoreSettings>(context.settings().store);
     const bool goes_on = ask_first(context, force,
-        fmt::format("This makes {} the only member of a new cluster, with the keys that its own log in {} holds.\n"
-                    "Lost is whatever the other members acknowledged and this one did not receive: do it only when a majority is gone for\n"
-                    "good, and on the node that was in use last. If the others still run, or come back, there are two clusters and two\n"
-                    "primaries: make sure they are off, and remove their consensus directories before they are started again.\n",
+        fmt::format("This makes {} the only member of a new cluster, with the keys from its own Raft log in {}.\nChanges that the other members acknowledged but this node did not receive are lost. Do this only if a majority is permanently\ngone, and on the node that was in use last. If the other nodes are still running or come back, there will be two clusters with two\nprimaries (split brain). Make sure that they are off, and remove their consensus directories before you start them again.\n",
                     context.settings().name.text, embedded.data_dir),
-        "Make a new cluster of this node alone?");
+        "Create a new cluster with only this node?");
     if (!goes_on) return 0;
     answer_of(store.recover());
     tally.details["member"] = context.settings().name.text;
-    fmt::print(context.out(), "{} is the only member of a new cluster. Start its service; then remove the consensus directories of the others and start them.\n"
-                              "If this node was cut off before the others were lost, it may take itself for a synchronous standby that it no longer was, and lead without confirmed commits\n",
+    fmt::print(context.out(), "{} is now the only member of a new cluster. Start its service. Then remove the consensus directories of the other nodes, and start them.\nIf this node was cut off before the others failed, it may wrongly consider itself a synchronous standby, and become the primary without some acknowledged commits\n",
                context.settings().name.text);
     return 0;
   });

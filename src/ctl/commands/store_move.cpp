@@ -1,4 +1,4 @@
-// store move: takes the cluster to another store.
+// store move: moves the cluster to another store.
 #include "model/store_move.hpp"
 #include "ctl/console.hpp"
 #include "model/json_fields.hpp"
@@ -24,18 +24,20 @@ std::string readers_of(const model::Settings& settings) {
     return fmt::format("vip-manager, confd, consul-template, Consul's DNS{}",
                        consul->register_service ? " (IN USE: register_service is on)" : "");
   if (settings.store_kind() == model::StoreKind::kKubernetes)
-    return "Services, by role labels or Endpoints (matriarch.kubernetes keeps those)";
+    return "Services that use role labels or Endpoints (matriarch.kubernetes maintains those)";
   return "vip-manager, confd";
 }
 
-// A section that is in this member's file already is not written again, and gives the others its peers and secret.
+// If this member's file already has the new section, the section is not written again, and its peers and secret are
+// used for the other members.
 operations::Unwritten next_section(Context& context, const MoveOptions& options, bool has_begun) {
   const auto own = context.local_configuration();
   const auto& section = model::object_at(own.other, settings::store_section_of(own.other));
   for (const auto& [key, value] : options.set) {
     if (!section.empty() && (!section.contains(key) || section.at(key) != value))
-      throw Failure{fmt::format("the files have the new section already, with another `{}`: {}", std::string(key),
-                                has_begun ? "give --rollback, and begin again" : "change it there")};
+      throw Failure{fmt::format(
+          "the configuration files already have the new store's section, with a different `{}`: {}", std::string(key),
+          has_begun ? "run `store move --rollback`, and start again" : "change the value in the files")};
   }
   operations::Unwritten next{.secret = must(node_files::make_password()),
                              .options = options.set,
@@ -49,10 +51,12 @@ operations::Unwritten next_section(Context& context, const MoveOptions& options,
 
 int begin_move(Context& context, Console& console, const MoveOptions& options) {
   if (!options.without.empty())
-    throw Failure{"--without is for a move that has begun: before that, every member is needed"};
-  if (!options.to || options.rollback || options.finish) throw Failure{"no move of the store has begun"};
+    throw Failure{
+        "--without applies only to a move that is already in progress. To start a move, every member must be "
+        "available"};
+  if (!options.to || options.rollback || options.finish) throw Failure{"no store move is in progress"};
   if (context.read(context.cluster_name({}))->find(context.settings().name) == nullptr)
-    throw Failure{"run this on a member's host, with that member's file"};
+    throw Failure{"run this command on a member's host, with that member's configuration file"};
   Operation operation(operations::StoreMove{.from = settings::store_section_of(context.local_configuration().raw),
                                             .to = *options.to,
                                             .readers = readers_of(context.settings())});
@@ -63,11 +67,11 @@ int begin_move(Context& context, Console& console, const MoveOptions& options) {
   const auto in_store = context.store_members().value_or(StoreMembers());
   for (const auto& member : in_store.all) {
     if (member.is_witness)
-      console.say(fmt::format("The witness {} is not needed afterwards: stop it then", member.name));
+      console.say(fmt::format("The witness {} will no longer be needed. Stop it after the move", member.name));
   }
   for (const std::string& line : operations::plan_in_words(operation)) console.say(line);
   if (context.is_dry_run()) return 0;
-  if (!options.force && !context.prompt().confirm("Move the cluster?")) throw Aborted{};
+  if (!options.force && !context.prompt().confirm("Move the cluster to the new store?")) throw Aborted{};
   return console.exit_code(console.submit(std::move(operation)));
 }
 
@@ -76,15 +80,17 @@ int move_store(Context& context, Console& console, const MoveOptions& options) {
   const std::string to = found ? std::get<operations::StoreMove>(found->kind).to : "";
   const bool is_another = !found || options.to.value_or(to) != to;
   if (is_another && found && found->state != operations::State::kEnded)
-    throw Failure{fmt::format("a move to {} has not ended: go on with --finish, or give --rollback", to)};
+    throw Failure{
+        fmt::format("a move to {} is still in progress. Continue it with --finish, or undo it with --rollback", to)};
   if (operations::has(options.without, context.settings().name.text))
-    throw Failure{fmt::format("--without: {} is no other member of this move", context.settings().name)};
+    throw Failure{
+        fmt::format("--without cannot name {}, the member on which this command runs", context.settings().name)};
   const int code = is_another ? begin_move(context, console, options)
                               : console.go_on(*found, options, next_section(context, options, true));
   if (const auto left = console.find();
       code == 0 && !context.is_dry_run() && left && left->state == operations::State::kWaits)
-    throw Failure{fmt::format("The cluster serves, but {}.\nTo go on: {} {}", left->stopped, context.invocation(),
-                              operations::command_of(*left))};
+    throw Failure{fmt::format("The cluster is available, but {}.\nTo continue, run: {} {}", left->stopped,
+                              context.invocation(), operations::command_of(*left))};
   return code;
 }
 
@@ -95,25 +101,27 @@ int run_store_move(Context& context, Words words) {
   Words keys;
   const Words stores{"embedded", "etcd3", "etcd", "consul", "zookeeper", "kubernetes"};
   Arguments arguments(context, "",
-                      "Take the cluster to another store while PostgreSQL serves. Run it on a member's host. A dry run "
-                      "makes no connection to the new store");
-  arguments.option("--to", options.to, fmt::format("One of {}", fmt::join(stores, ", ")), "STORE")
-      .option("--set", keys, "A key of the new section, as in hosts=a:2379,b:2379; may be repeated", "KEY=VALUE")
-      .flag("--finish", options.finish, "Go on with a move that has stopped")
-      .flag("--rollback", options.rollback, "Stay in the old store, if it is not closed yet")
-      .option("--without", options.without, "Go on or back without this member, which is lost", "MEMBER")
-      .flag("--allow-plain-http", options.allow_plain_http, "Send the new store's secret to APIs without TLS")
-      .flag("--force", options.force, "Do not ask");
+                      "Move the cluster to another store, without downtime. Run this on a member's host.\n  A dry run "
+                      "does not connect to the new store");
+  arguments.option("--to", options.to, fmt::format("Type of the new store: {}", fmt::join(stores, ", ")), "STORE")
+      .option("--set", keys, "Setting for the new store's section, such as hosts=a:2379,b:2379; can be repeated",
+              "KEY=VALUE")
+      .flag("--finish", options.finish, "Continue a move that has stopped")
+      .flag("--rollback", options.rollback, "Undo the move; possible until the old store is closed")
+      .option("--without", options.without, "Continue or roll back without this member, which is lost", "MEMBER")
+      .flag("--allow-plain-http", options.allow_plain_http,
+            "Allow sending the new store's secret to REST APIs without TLS")
+      .flag("--force", options.force, "Do not ask for confirmation");
   add_attached(arguments, options.attached);
   arguments.parse(std::move(words));
   if (!options.to && !options.finish && !options.rollback) arguments.fail("Missing option '--to'.");
   if (options.to && !std::ranges::contains(stores, *options.to))
     arguments.fail_choice("'--to'", *options.to, fmt::format("'{}'", fmt::join(stores, "', '")));
-  if (options.finish && options.rollback) arguments.fail("--finish does not go with --rollback");
+  if (options.finish && options.rollback) arguments.fail("--finish cannot be used with --rollback");
   for (const std::string& pair : keys) {
     const std::size_t equals = pair.find('=');
-    if (equals == 0 || equals == std::string::npos) arguments.fail("--set wants KEY=VALUE");
-    // A password stays the text that it is.
+    if (equals == 0 || equals == std::string::npos) arguments.fail("--set must have the form KEY=VALUE");
+    // A secret is kept as text, and not parsed as YAML.
     const std::string key = pair.substr(0, equals), text = pair.substr(equals + 1);
     const auto read = settings::parse_yaml(text, key);
     options.set[key] = read && !model::names_a_secret(key) ? read->value : json::value(text);

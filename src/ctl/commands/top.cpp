@@ -30,9 +30,9 @@ struct ChosenSession {
   model::SessionActivity session;
 };
 
-// `word`: an id, or a pid.
+// `word` is a session ID or a PID.
 ChosenSession choose_session(const std::vector<MemberActivity>& members, const std::string& word) {
-  std::map<std::string, ChosenSession> found;  // by id: one session may stand in two lists
+  std::map<std::string, ChosenSession> found;  // by ID, because one session may appear in two lists
   for (const auto& [member, activity] : members) {
     if (!activity) continue;
     const auto consider = [&](const model::SessionActivity& session) {
@@ -44,14 +44,16 @@ ChosenSession choose_session(const std::vector<MemberActivity>& members, const s
   }
   if (found.size() == 1) return found.begin()->second;
   if (found.empty())
-    throw Failure{fmt::format("`top` shows no session {}: its transaction may be over. Nobody was ended", word)};
+    throw Failure{
+        fmt::format("`top` shows no session {}; its transaction may have ended. No session was terminated", word)};
   std::vector<std::string> choices;
   choices.reserve(found.size());
   for (const auto& [id, one] : found) choices.push_back(fmt::format("{} on {}", id, one.member->name));
-  throw Failure{fmt::format("several members have the pid {}: name {}", word, fmt::join(choices, " or "))};
+  throw Failure{fmt::format("PID {} exists on several members. Specify {}", word, fmt::join(choices, " or "))};
 }
 
-// The member is told the id that was shown here, so it ends nobody who has come while the operator was thinking.
+// The member gets the session ID that was shown here, so it cannot terminate a session that has reused the PID during
+// the prompt.
 int end_sessions_of(Context& context, Tally& tally, const Words& words, bool force) {
   const Facts facts = facts_for_top(context, tally.cluster());
   const auto members = client::gather_activity(context, facts, client::Asker::kWithLogin);
@@ -59,11 +61,11 @@ int end_sessions_of(Context& context, Tally& tally, const Words& words, bool for
   for (const std::string& word : words) chosen.push_back(choose_session(members, word));
   for (const auto& [member, session] : chosen) {
     context.tell("On {}: {}", member->name, model::described(session));
-    if (session.query) context.tell("  its last statement: {}", model::on_one_line(*session.query));
+    if (session.query) context.tell("  last statement: {}", model::on_one_line(*session.query));
   }
-  const char* question =
-      chosen.size() == 1 ? "End it, and roll its transaction back?" : "End them, and roll their transactions back?";
-  if (!force && !tally.is_dry_run() && !context.confirm(question)) throw Failure{"nobody was ended"};
+  const char* question = chosen.size() == 1 ? "Terminate this session, and roll back its transaction?"
+                                            : "Terminate these sessions, and roll back their transactions?";
+  if (!force && !tally.is_dry_run() && !context.confirm(question)) throw Failure{"no session was terminated"};
   int code = 0;
   for (const auto& [member, session] : chosen) {
     const auto answer =
@@ -74,13 +76,13 @@ int end_sessions_of(Context& context, Tally& tally, const Words& words, bool for
     if (!answer) continue;
     const bool has_ended = *answer && (*answer)->status == 200;
     if (has_ended) context.tell("{} has {}", member->name, model::on_one_line((*answer)->body));
-    if (!has_ended) tally.report(fmt::format("end session {}", session.pid), member->stored, *answer);
+    if (!has_ended) tally.report(fmt::format("terminate session {}", session.pid), member->stored, *answer);
     if (!has_ended) code = 1;
   }
   return code;
 }
 
-// Returns whether any member has told what it does.
+// Returns whether any member has reported its activity.
 bool show_top(Context& context, const std::string& cluster, const std::string& command, client::Asker asker,
               bool fills_screen) {
   Facts facts = facts_for_top(context, cluster);
@@ -91,7 +93,7 @@ bool show_top(Context& context, const std::string& cluster, const std::string& c
     add_top(facts, members, document);
     context.print_json(document);
   } else {
-    // Only now, or the screen would be empty while a member is waited for.
+    // The screen is cleared only now, or it would be blank while the members are being queried.
     if (fills_screen) write_as_is(context.result(), "\x1b[2J\x1b[H");
     context.result() << top_text(facts, members, command,
                                  fills_screen ? screen_of(context.streams(), context.environment()) : Screen());
@@ -106,11 +108,12 @@ int run_top(Context& context, Words words) {
   bool force = false, is_public = false;
   Watch watch;
   Arguments arguments(context, "[CLUSTER_NAME]",
-                      "Who blocks whom, old transactions, connections, routers, replay and disks. In a terminal it "
-                      "refreshes until Ctrl-C; -w 0 prints once");
-  arguments.flag("--public", is_public, "Only what anybody may see: no users, applications, addresses or queries")
-      .option("--end", to_end, "End this session, by the id or the pid that top shows; may be repeated", "SESSION")
-      .flag("--force", force, "Do not ask before ending it; needs the id");
+                      "Show lock waits, long transactions, connections, routers, WAL replay and disk usage.\n  On a "
+                      "terminal the display refreshes until Ctrl-C; -w 0 prints it once");
+  arguments.flag("--public", is_public, "Omit sensitive details: users, applications, addresses and queries")
+      .option("--end", to_end, "Terminate this session, given by the ID or PID that top shows; can be repeated",
+              "SESSION")
+      .flag("--force", force, "Do not ask for confirmation; --end then requires the session ID (PID@TIME)");
   watch.add_to(arguments);
   arguments.rest(names).parse(std::move(words));
   arguments.allow_at_most(1, names);
@@ -119,7 +122,8 @@ int run_top(Context& context, Words words) {
 
   if (!to_end.empty()) {
     if (force && !std::ranges::all_of(to_end, [](const std::string& word) { return word.contains('@'); }))
-      arguments.fail("A pid may be another's by now: with --force, name the session as PID@TIME, as `top` prints it.");
+      arguments.fail(
+          "With --force, specify the session as PID@TIME, as `top` prints it, because the PID may have been reused.");
     Tally tally(context);
     return tally.carry_out(cluster, [&] { return end_sessions_of(context, tally, to_end, force); });
   }

@@ -19,10 +19,11 @@ int upgrade_major(Context& context, Console& console, const UpgradeOptions& opti
         options.is_repetition_of(*found, {{"--keep-back", options.keep_back, begun.keep_back},
                                           {"--bin-dir", options.bin_dir, begun.bin_dir}}))
       return console.go_on(*found, options);
-    if (found->state != operations::State::kEnded) throw Failure{"an upgrade to " + to + " is under way: see `status`"};
+    if (found->state != operations::State::kEnded)
+      throw Failure{"an upgrade to " + to + " is already in progress. See `status`"};
   }
-  if (!options.without.empty()) throw Failure{"--without is for an operation that has begun"};
-  if (!options.to || options.rollback) throw Failure{"no upgrade is under way"};
+  if (!options.without.empty()) throw Failure{"--without applies only to an operation that is already in progress"};
+  if (!options.to || options.rollback) throw Failure{"no upgrade is in progress"};
   Operation operation(operations::MajorUpgrade{{.to = *options.to,
                                                 .bin_dir = options.bin_dir.value_or(""),
                                                 .keep_back = options.keep_back.value_or(""),
@@ -32,9 +33,9 @@ int upgrade_major(Context& context, Console& console, const UpgradeOptions& opti
   operation.is_attached = options.attached;
   operation = console.check(std::move(operation));
   if (operation.state != operations::State::kRunning) return console.exit_code(operation);
-  if (options.check) return console.say("Nothing is in the way."), 0;
+  if (options.check) return console.say("No blocking problems found."), 0;
   const std::string question =
-      fmt::format("Upgrade {} from PostgreSQL {} to {}? All servers stop for a moment.", cluster,
+      fmt::format("Upgrade {} from PostgreSQL {} to {}? All servers will be stopped briefly.", cluster,
                   std::get<operations::MajorUpgrade>(operation.kind).old.version, *options.to);
   if (!options.force && !context.prompt().confirm(question)) throw Aborted{};
   return console.exit_code(console.submit(std::move(operation)));
@@ -44,28 +45,35 @@ int upgrade_major(Context& context, Console& console, const UpgradeOptions& opti
 
 int run_upgrade_major(Context& context, Words words) {
   UpgradeOptions options;
-  Arguments arguments(
-      context, "",
-      "Take the whole cluster to a new major version of PostgreSQL, which is installed on every node already");
-  arguments.option("--to", options.to, "The new version, as in 18", "VERSION")
+  Arguments arguments(context, "",
+                      "Upgrade the whole cluster in place to a new PostgreSQL major version, which must already be "
+                      "installed on every node");
+  arguments.option("--to", options.to, "New major version, such as 18", "VERSION")
       .option("--bin-dir", options.bin_dir,
-              "Its programs (default: beside the present ones, or where its package puts them)", "DIRECTORY")
-      .flag("--check", options.check, "Only name what is in the way")
-      .option("--keep-back", options.keep_back, "Leave this standby stopped with the old data, for a later --rollback",
-              "MEMBER")
+              "Directory of the new binaries (default: next to the current ones, or where the package installs them)",
+              "DIRECTORY")
+      .flag("--check", options.check, "Only check for problems, and do not upgrade")
+      .option("--keep-back", options.keep_back,
+              "Keep this standby stopped with the old data, to allow a later --rollback", "MEMBER")
       .flag("--risk-stale-text-search", options.risks_stale_text_search,
-            "Upgrade although searches can miss rows until you recompute the tsvector columns that the check names")
-      .flag("--finish", options.finish, "Give the standby that was kept back the new version too")
-      .flag("--rollback", options.rollback, "Go back to the old version")
-      .option("--without", options.without, "Go on or back without this member, which is lost for good", "MEMBER")
-      .flag("--force", options.force, "Do not ask");
+            "Upgrade even though text searches can miss rows until you recompute the tsvector columns that the check "
+            "lists")
+      .flag("--finish", options.finish,
+            "Complete the upgrade, and reinitialize the kept-back standby on the new version")
+      .flag("--rollback", options.rollback, "Roll back to the old version")
+      .flag("--accept-loss", options.accepts_loss,
+            "With --rollback: proceed even though all commits since the upgrade are lost")
+      .option("--without", options.without, "Continue or roll back without this member, which is permanently lost",
+              "MEMBER")
+      .flag("--force", options.force, "Do not ask for confirmation");
   add_attached(arguments, options.attached);
   arguments.parse(std::move(words));
   if (!options.to && !options.finish && !options.rollback) arguments.fail("Missing option '--to'.");
   if (options.to && (options.to->size() != 2 || model::parse_integer(*options.to) < 10))
-    arguments.fail("--to wants a major version, as in 18");
-  if (options.finish && options.rollback) arguments.fail("--finish does not go with --rollback");
-  if (options.bin_dir && !options.bin_dir->starts_with('/')) arguments.fail("--bin-dir wants a whole path");
+    arguments.fail("--to must be a major version, such as 18");
+  if (options.finish && options.rollback) arguments.fail("--finish cannot be used with --rollback");
+  if (options.accepts_loss && !options.rollback) arguments.fail("--accept-loss requires --rollback");
+  if (options.bin_dir && !options.bin_dir->starts_with('/')) arguments.fail("--bin-dir must be an absolute path");
   Console console(context, context.cluster_name(std::nullopt));
   return console.carry_out([&] { return upgrade_major(context, console, options); });
 }

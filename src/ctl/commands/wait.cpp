@@ -56,15 +56,15 @@ bool holds(const Facts& facts, const checks::Judgement& judgement, const std::st
 // "db1 is the primary, db2 is streaming, db3 is lost; status says WARN"
 std::string what_is_seen(const Facts& facts, const checks::Judgement& judgement) {
   std::vector<std::string> parts;
-  if (!facts.store_answered()) parts.emplace_back("the store does not answer");
-  else if (!facts.cluster.leader) parts.emplace_back("nobody leads");
+  if (!facts.store_answered()) parts.emplace_back("the store does not respond");
+  else if (!facts.cluster.leader) parts.emplace_back("there is no primary");
   for (const MemberFacts& member : facts.members) {
     const auto& live = member.live;
     const std::string state = live.runs_as_primary() ? "the primary" : live.replication_state.empty() ? live.state : live.replication_state;
-    parts.push_back(member.name + (live.there ? " is " + state : " does not answer"));
+    parts.push_back(member.name + (live.there ? " is " + state : " does not respond"));
   }
   for (const auto& member : facts.lost) parts.push_back(member.name + " is lost");
-  return fmt::format("{}; status says {}", fmt::join(parts, ", "), to_text(judgement.verdict));
+  return fmt::format("{}; status is {}", fmt::join(parts, ", "), to_text(judgement.verdict));
 }
 
 struct Patience {
@@ -91,7 +91,7 @@ void wait_for(Context& context, const Arguments& arguments, const std::string& c
     else if (!since) since = now;
     if (since && now - *since >= patience.stable) return;
   }
-  throw Failure{fmt::format("not within {} s: {}. Last seen: {}", patience.timeout.count() / 1000, missing.empty() ? "it did not hold long enough" : missing, seen), 4};
+  throw Failure{fmt::format("timed out after {} s: {}. Last seen: {}", patience.timeout.count() / 1000, missing.empty() ? "the conditions did not hold for the time given with --stable" : missing, seen), 4};
 }
 
 void show_conditions(Context& context, const std::string& cluster_name, bool met, json::array conditions, const std::string& seen) {
@@ -107,9 +107,9 @@ void show_conditions(Context& context, const std::string& cluster_name, bool met
 int run_wait(Context& context, Words words) {
   Words names, conditions;
   std::optional<std::string> timeout_text, stable_text;
-  Arguments arguments(context, "[CLUSTER_NAME]", "Wait until every condition holds. Exit code: 0 met, 4 not in time");
-  arguments.option("--for", conditions, "primary, writable, leader=NAME, streaming=NAME, streaming=all, protected, sync, no-pending-restart, timeline>=N, paused, resumed, verdict=ok", "CONDITION")
-      .option("--timeout", timeout_text, "How long to wait (default 60s)").option("--stable", stable_text, "It must hold that long").rest(names);
+  Arguments arguments(context, "[CLUSTER_NAME]", "Wait until the cluster meets all given conditions.\n  Exit code: 0 met, 4 timed out");
+  arguments.option("--for", conditions, "Condition to wait for; can be repeated: primary, writable, leader=NAME, streaming=NAME, streaming=all, protected, sync, no-pending-restart, timeline>=N, paused, resumed, verdict=ok", "CONDITION")
+      .option("--timeout", timeout_text, "How long to wait (default: 60s)").option("--stable", stable_text, "How long the conditions must hold without interruption (default: 0s)").rest(names);
   arguments.parse(std::move(words));
   if (conditions.empty()) arguments.fail("Missing option '--for'.");
   const Patience patience{.timeout = duration_of(arguments, "--timeout", timeout_text, 60s), .stable = duration_of(arguments, "--stable", stable_text, 0s)};

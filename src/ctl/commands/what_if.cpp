@@ -44,14 +44,14 @@ std::set<std::string> members_meant(const Facts& facts, const std::set<std::stri
   const auto sites = checks::sites_of(facts);
   std::set<std::string> down;
   for (const auto& name : named) {
-    if (std::ranges::count(facts.lost, name, &checks::LostMember::name) > 0) throw Failure{fmt::format("{} is lost already: status shows what follows from that", name)};
+    if (std::ranges::count(facts.lost, name, &checks::LostMember::name) > 0) throw Failure{fmt::format("{} is already lost. Run `status` to see the consequences", name)};
     if (std::ranges::any_of(sites, [&](const auto& site) { return site.second.contains(name); })) {
       down.insert(name);
       continue;
     }
     if (!name.starts_with(kSite)) throw Failure{fmt::format("there is no member {} in cluster {}", name, facts.cluster_name)};
     const auto site = sites.find(name.substr(kSite.size()));
-    if (site == sites.end() || site->first.empty()) throw Failure{fmt::format("no member is in site '{}': `list` and `store status` show the sites", name.substr(kSite.size()))};
+    if (site == sites.end() || site->first.empty()) throw Failure{fmt::format("no member is in site '{}'. `list` and `store status` show the sites", name.substr(kSite.size()))};
     down.insert(site->second.begin(), site->second.end());
   }
   return down;
@@ -60,18 +60,18 @@ std::set<std::string> members_meant(const Facts& facts, const std::set<std::stri
 std::string writes_text(const Facts& facts, const Outlook& outlook) {
   const auto ttl_seconds = std::chrono::ceil<std::chrono::seconds>(outlook.ttl).count();
   if (!outlook.store_has_majority) {
-    return fmt::format("the store loses its majority: no writes after {} s at most, until it has it again (with failsafe_mode: until a member does not agree)", ttl_seconds);
+    return fmt::format("the store loses its quorum: writes stop within {} s, until the quorum is restored (with failsafe_mode they continue while every member agrees)", ttl_seconds);
   }
-  if (outlook.commits_wait) return "commits wait: the mode is strict, and no standby is left that could confirm them";
-  if (outlook.lost_leader.empty()) return "writes go on; if a synchronous standby is among them, they wait until another one has taken its place";
+  if (outlook.commits_wait) return "commits block: strict mode is on, and no standby is left to acknowledge them";
+  if (outlook.lost_leader.empty()) return "writes continue; if a synchronous standby fails, commits wait until another standby replaces it";
   const bool somebody = std::any_of(outlook.members.begin(), outlook.members.end(), [](const Expectation& member) { return member.leads; });
-  if (!somebody) return "no writes until one of them is back, or an operator decides (why-no-leader)";
+  if (!somebody) return "no writes until one of these members is back, or you force a failover (see why-no-leader)";
   const std::string when = checks::takeover_time(facts, dynamic_of(facts));
-  if (outlook.is_taken_over || when.starts_with("only")) return fmt::format("no writes until a standby has taken over from {}, {}; and for the time of a promotion", outlook.lost_leader, when);
-  if (outlook.runs_fence_command) return fmt::format("no writes until fence_command has switched {} off, or for {} s at most if it fails, and for the time of a promotion", outlook.lost_leader, ttl_seconds);
+  if (outlook.is_taken_over || when.starts_with("only")) return fmt::format("no writes until a standby replaces {}, {}; plus the time for the promotion", outlook.lost_leader, when);
+  if (outlook.runs_fence_command) return fmt::format("no writes until fence_command has fenced {} (at most {} s if it fails), plus the time for the promotion", outlook.lost_leader, ttl_seconds);
   const bool at_once = std::any_of(outlook.members.begin(), outlook.members.end(), [](const Expectation& member) { return member.leads && !member.awaits_absent; });
-  return fmt::format("no writes for {} s at most, until the lease of {} has run out, {}and for the time of a promotion", ttl_seconds, outlook.lost_leader,
-                     at_once ? "" : "for 15 s more because too few servers are complete, ");
+  return fmt::format("no writes for up to {} s, until the lease of {} expires, {}plus the time for the promotion", ttl_seconds, outlook.lost_leader,
+                     at_once ? "" : "plus 15 s because too few servers are complete, ");
 }
 
 std::optional<checks::FailoverTime> expected_time(const Facts& facts, const Outlook& outlook, const std::set<std::string>& down) {
@@ -83,10 +83,10 @@ std::optional<checks::FailoverTime> expected_time(const Facts& facts, const Outl
 }
 
 std::string loss_text(const Outlook& outlook, const checks::Statement& commits) {
-  if (outlook.may_lack_commits && !outlook.loss_bytes) return "confirmed commits may be lost, if a failover is forced";
+  if (outlook.may_lack_commits && !outlook.loss_bytes) return "acknowledged commits may be lost if a failover is forced";
   if (outlook.lost_leader.empty() || !outlook.loss_bytes) return {};
-  if (outlook.is_synchronous) return commits.is_kept() ? "no commit that was confirmed" : "confirmed commits may be lost";
-  return *outlook.loss_bytes == 0 ? "as far as is known nothing; what is written until then may be" : "up to " + checks::bytes_text(*outlook.loss_bytes) + ", and what is written until then";
+  if (outlook.is_synchronous) return commits.is_kept() ? "no acknowledged commits" : "acknowledged commits may be lost";
+  return *outlook.loss_bytes == 0 ? "nothing at present, as far as is known; later writes may be lost" : "up to " + checks::bytes_text(*outlook.loss_bytes) + ", plus any later writes";
 }
 
 // What `status` says now of the data that a change of primary puts at stake, where that is less than the whole promise.
@@ -104,12 +104,12 @@ std::vector<std::string> reservations_of(const checks::Judgement& judgement) {
 
 int run_what_if(Context& context, Words words) {
   Words names;
-  Arguments arguments(context, "[CLUSTER_NAME] {MEMBER=down | site=NAME=down}...", "Who would lead if these members or sites were gone, by the rules that decide in earnest. Nothing is changed");
+  Arguments arguments(context, "[CLUSTER_NAME] {MEMBER=down | site=NAME=down}...", "Predict which member becomes the primary if these members or sites fail, using the real failover rules. Nothing is changed");
   arguments.rest(names).parse(std::move(words));
   const auto named = take_members(arguments, names);
   const auto cluster_name = context.cluster_in(names);
   const auto facts = client::gather(context, cluster_name, kProbe);
-  if (!facts.store_answered()) throw Failure{fmt::format("{} does not answer: {}", facts.store_kind, facts.store_error), 3};
+  if (!facts.store_answered()) throw Failure{fmt::format("{} does not respond: {}", facts.store_kind, facts.store_error), 3};
   const auto down = members_meant(facts, named);
   const Outlook outlook = without_members(facts, down);
   const checks::Judgement judgement = judge(facts, context.program_in_advice());
@@ -131,13 +131,13 @@ int run_what_if(Context& context, Words words) {
     context.print_json(document);
     return 0;
   }
-  for (const auto& member : outlook.members) fmt::print(context.out(), "{}  {:<11} {}{}\n", member.name, member.leads ? "leads" : "does not", member.says, member.rule == "-" ? "" : " [" + member.rule + "]");
-  if (std::ranges::count(outlook.members, true, &Expectation::leads) > 1) fmt::print(context.out(), "only one leads: the first of these to take the lock\n");
+  for (const auto& member : outlook.members) fmt::print(context.out(), "{}  {:<11} {}{}\n", member.name, member.leads ? "primary" : "not primary", member.says, member.rule == "-" ? "" : " [" + member.rule + "]");
+  if (std::ranges::count(outlook.members, true, &Expectation::leads) > 1) fmt::print(context.out(), "only one of these becomes the primary: the first to acquire the leader lock\n");
   fmt::print(context.out(), "writes   {}\n", writes);
   if (expected) fmt::print(context.out(), "time     {}\n", to_text(*expected));
   if (!lost.empty()) fmt::print(context.out(), "lost     {}\n", lost);
   for (const std::string& line : outlook.lost_leader.empty() ? std::vector<std::string>() : reservations_of(judgement)) fmt::print(context.out(), "{}\n", model::on_one_line(line));
-  if (down != named && !facts.store_members) fmt::print(context.out(), "store    is taken to keep its majority: where its servers are is not known here\n");
+  if (down != named && !facts.store_members) fmt::print(context.out(), "store    assumed to keep its quorum, because the sites of its servers are unknown\n");
   return 0;
 }
 

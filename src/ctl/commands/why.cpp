@@ -34,12 +34,12 @@ std::string age_text(const std::string& since, model::WallTime now) {
 std::string inputs_text(const json::object& own) {
   std::vector<std::string> inputs;
   const auto &lease = model::object_at(own, "lease"), &store = model::object_at(own, "store"), &postgres = model::object_at(own, "postgres");
-  inputs.push_back(cell_at(lease, "held") == "True" ? fmt::format("lease held (term {}), valid for {:.1f} s more", cell_at(lease, "term"), model::read_member_state({}, own).lease_margin.value_or(0))
+  inputs.push_back(cell_at(lease, "held") == "True" ? fmt::format("lease held (term {}), valid for another {:.1f} s", cell_at(lease, "term"), model::read_member_state({}, own).lease_margin.value_or(0))
                                                     : fmt::format("no lease ({})", cell_at(lease, "outcome")));
-  inputs.push_back(fmt::format("store {}, leader there: {}", cell_at(store, "ok") == "True" ? "ok" : "unreachable", cell_at(store, "leader").empty() ? "none" : cell_at(store, "leader")));
+  inputs.push_back(fmt::format("store {}, leader in the store: {}", cell_at(store, "ok") == "True" ? "ok" : "unreachable", cell_at(store, "leader").empty() ? "none" : cell_at(store, "leader")));
   inputs.push_back(fmt::format("PostgreSQL {} as {}{}", cell_at(postgres, "state"), cell_at(postgres, "role"),
                                cell_at(postgres, "timeline").empty() ? "" : ", timeline " + cell_at(postgres, "timeline")));
-  if (const auto complaint = cell_at(postgres, "complaint"); !complaint.empty()) inputs.push_back("it said: " + complaint);
+  if (const auto complaint = cell_at(postgres, "complaint"); !complaint.empty()) inputs.push_back("last error: " + complaint);
   if (const auto& task = model::object_at(own, "task"); !task.empty()) inputs.push_back(fmt::format("running: {} {}", cell_at(task, "kind"), cell_at(task, "progress")));
   if (cell_at(own, "paused") == "True") inputs.push_back("paused");
   return fmt::format("{}", fmt::join(inputs, "; "));
@@ -48,8 +48,8 @@ std::string inputs_text(const json::object& own) {
 // One member's last decision, in a few lines.
 std::string why_text(const std::string& name, const json::object& decisions, const json::object& own, model::WallTime now) {
   const auto& verdict = model::object_at(decisions, "current");
-  if (verdict.empty()) return fmt::format("{}  has not decided anything yet\n", name);
-  std::string text = fmt::format("{}  {}  (table {}, for {})\n", name, cell_at(verdict, "rule"), cell_at(verdict, "table"), age_text(cell_at(verdict, "since"), now));
+  if (verdict.empty()) return fmt::format("{}  has not made a decision yet\n", name);
+  std::string text = fmt::format("{}  {}  (rule table {}, for {})\n", name, cell_at(verdict, "rule"), cell_at(verdict, "table"), age_text(cell_at(verdict, "since"), now));
   text += fmt::format("  says     {}\n", model::on_one_line(cell_at(verdict, "says")));
   text += fmt::format("  because  {}\n", inputs_text(own));
   bool first = true;
@@ -69,12 +69,12 @@ std::string promotion_text(Context& context, const model::Cluster& cluster, cons
   std::erase_if(events, [&](const auto& event) { return event.member != leader.name.text; });
   const auto last = std::find_if(events.rbegin(), events.rend(), [](const auto& event) { return event.kind == "promoted" || event.kind == "stepping_down"; });
   if (last == events.rend() || last->kind != "promoted") return {};
-  return fmt::format("  leads    {}  {}\n", exact_time(last->at), model::on_one_line(last->text));
+  return fmt::format("  promoted {}  {}\n", exact_time(last->at), model::on_one_line(last->text));
 }
 
 std::string patroni_text(const std::string& name, const CallResult& answer) {
   const json::object document = object_in(answer);
-  if (document.empty()) return fmt::format("{}  does not answer: {}\n", name, answer ? "not a status document" : describe(answer));
+  if (document.empty()) return fmt::format("{}  does not respond: {}\n", name, answer ? "not a status document" : describe(answer));
   return fmt::format("{}  is a Patroni node, which does not record its decisions: {}, role {}\n", name, cell_at(document, "state"), cell_at(document, "role"));
 }
 
@@ -87,7 +87,7 @@ std::shared_ptr<const model::Cluster> cluster_or_this_node(Context& context, con
   const std::string why = fmt::format("cannot read cluster \"{}\" from {} ({})", cluster_name, context.store_kind(), view.error().what);
   if (alone->members.empty()) throw Failure{why};
   fmt::print(context.streams().err, "{}\n{}", why, client::store_advice(context.store_members(), context.invocation()));
-  fmt::print(context.streams().err, "Only this node can be asked:\n");
+  fmt::print(context.streams().err, "Only this node can be queried:\n");
   return alone;
 }
 
@@ -106,9 +106,9 @@ Facts membership_of(Context& context, const model::Cluster& cluster, const Words
 int run_why(Context& context, Words words) {
   Words names;
   std::optional<std::string> cluster_option, count;
-  Arguments arguments(context, "[MEMBER]...", "Each member's last decision: rule, sentence, the inputs that made it fire, since when");
-  arguments.option("-n", count, "How many earlier decisions to show (default 3, 20 for a single member)", "N")
-      .option("--cluster", cluster_option, "The cluster, when it is not the configured one").rest(names);
+  Arguments arguments(context, "[MEMBER]...", "Show each member's latest decision: the rule, its explanation, the inputs that triggered it, and since when it applies");
+  arguments.option("-n", count, "Number of earlier decisions to show (default: 3, or 20 for a single member)", "N")
+      .option("--cluster", cluster_option, "Cluster name (default: the configured cluster)").rest(names);
   arguments.parse(std::move(words));
   const auto shown = count ? model::parse_integer(*count) : std::optional<std::int64_t>(names.size() == 1 ? 20 : 3);
   if (!shown || *shown < 0) arguments.fail(fmt::format("Invalid value for '-n': '{}' is not a valid integer.", *count));
@@ -121,7 +121,7 @@ int run_why(Context& context, Words words) {
     if (std::ranges::find(lost, name, &checks::LostMember::name) != lost.end()) continue;
     if (!cluster->find(model::MemberName(name))) throw Failure{fmt::format("{} is not a member of {}", name, cluster_name)};
   }
-  if (cluster->members.empty() && !context.answers_in_json()) fmt::print(context.streams().err, "{} has no members in the store: the log of a node says what keeps it out\n", cluster_name);
+  if (cluster->members.empty() && !context.answers_in_json()) fmt::print(context.streams().err, "{} has no members in the store. Check a node's log to see why it has not registered\n", cluster_name);
   std::vector<const model::Member*> members;
   std::vector<Call> calls;
   for (const auto& [name, member] : cluster->members) {
@@ -149,7 +149,7 @@ int run_why(Context& context, Words words) {
     if (!context.answers_in_json()) fmt::print(context.out(), "{}  is lost, {}\n", model::on_one_line(member.name), last_seen_text(member));
   }
   const std::string when = context.answers_in_json() || !names.empty() || !cluster->leader ? "" : checks::takeover_time(facts, dynamic_of(facts));
-  if (!when.empty() && std::ranges::any_of(checks::candidates_of(facts), &Candidate::eligible)) fmt::print(context.out(), "A lost primary would be replaced {}\n", when);
+  if (!when.empty() && std::ranges::any_of(checks::candidates_of(facts), &Candidate::eligible)) fmt::print(context.out(), "A failed primary would be replaced {}\n", when);
   if (context.answers_in_json()) context.print_json(rows);
   const bool anybody = std::any_of(answers.begin(), answers.end(), [](const CallResult& answer) { return answer.has_value(); });
   return is_alone && !anybody ? 1 : 0;

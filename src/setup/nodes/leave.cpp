@@ -30,29 +30,30 @@ std::vector<std::string> names_in_store(const Client& client) {
   return names;
 }
 
-// This node's vote goes while the others can still agree on that, and while this node's own store can ask them. It may
-// have gone with an earlier attempt.
-void give_up_vote(Client& client, bool force) {
+// This node's vote is removed while the others can still agree on the change, and while this node's own store can still
+// ask them. An earlier attempt may already have removed it.
+void give_up_vote(Client& client, bool skips_checks) {
   const std::string& me = client.settings().name.text;
   const auto names = names_in_store(client);
   if (!names.empty() && std::find(names.begin(), names.end(), me) == names.end()) return;
   client::mark_as_removed(client, me);
   const auto removed = client.embedded_store().remove(me);
-  if (removed || force) return;
+  if (removed || skips_checks) return;
   throw Failure{
-      fmt::format("{}. With --force this host forgets the cluster all the same; then take the member out on another "
-                  "node: matriarch member remove {}",
+      fmt::format("could not remove this node from the store: {}. To leave anyway, add --skip-cluster-checks, and then "
+                  "run this on another node: matriarch member remove {}",
                   removed.error(), me)};
 }
 
-// Refuses to take the only vote out of the store.
+// Refuses to remove the store's only vote.
 void check_vote(const Client& client) {
   const auto members = client.store_members();
   const checks::StoreMember* own = members ? members->find(client.settings().name.text) : nullptr;
   if (own != nullptr && own->votes && members->voters == 1)
     throw Failure{
-        "this node has the only vote of the store: without it the others would stop. Let a third one in first: "
-        "matriarch invite. To end the cluster, let the others leave first. Nothing was changed"};
+        "this node has the store's only vote, so the other members would stop without it. Add a third member first, "
+        "with `matriarch invite`. To shut down the whole cluster, run `leave` on the other nodes first. Nothing was "
+        "changed"};
 }
 
 void hand_over_first(Client& client, const model::Cluster& cluster) {
@@ -65,10 +66,11 @@ void hand_over_first(Client& client, const model::Cluster& cluster) {
                                    .body = model::write_json(body),
                                    .timeout = 60s});
   if (!answer || answer->status != 200)
-    throw Failure{fmt::format("{} leads and cannot hand over: {}. Nothing was changed", me.text, describe(answer))};
+    throw Failure{fmt::format("{} is the primary, and the switchover failed: {}. Nothing was changed", me.text,
+                              describe(answer))};
 }
 
-// Nobody has ever been let in: there is no other copy, and no other primary.
+// True if no other node has ever joined, so that there can be no other copy of the data and no other primary.
 bool was_always_alone(const model::Settings& settings) {
   const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store);
   return embedded != nullptr && embedded->peers.empty() && !std::filesystem::exists(embedded->peers_file);
@@ -78,11 +80,13 @@ bool was_always_alone(const model::Settings& settings) {
 void remove_archive_slot(Client& client, const std::string& data_dir) {
   const std::string slot = fmt::format("{}/pg_replslot/{}", data_dir, model::kArchiveSlot);
   if (!system::exists(slot) || (!system::exists(data_dir + "/postmaster.pid") && system::remove_tree(slot))) return;
-  client.tell("A slot is left that keeps all WAL. Remove it: SELECT pg_drop_replication_slot('{}')",
-              model::kArchiveSlot);
+  client.tell(
+      "A remaining replication slot will retain all WAL. To drop it, run: SELECT pg_drop_replication_slot('{}')",
+      model::kArchiveSlot);
 }
 
-// A server that `create --from` took over goes on as before it. Returns whose it is then, or nothing.
+// Returns a server that `create --from` adopted to whatever managed it before. The result names that manager, or is
+// empty.
 std::string give_server_back(const model::Settings& settings) {
   const auto debian = host::debian_cluster_on(settings.postgresql.data_dir);
   if (debian) return must(host::give_server_back(*debian)) ? "Debian's scripts" : "";
@@ -91,19 +95,20 @@ std::string give_server_back(const model::Settings& settings) {
 
 }  // namespace
 
-Departure plan_departure(Client& client, bool force) {
+Departure plan_departure(Client& client, bool skips_checks) {
   const host::Files files(client.settings().scope);
   if (!std::filesystem::exists(files.configuration))
     throw Failure{
-        fmt::format("{} does not exist: this node was not made by `create` or `join`. Stop its service, then on "
-                    "another node: matriarch member remove {}",
+        fmt::format("{} does not exist, so this node was not set up by `create` or `join`. Stop its service, and then "
+                    "run this on another node: matriarch member remove {}",
                     files.configuration, client.settings().name.text)};
   client.load(files.configuration);
   const auto settings = client.settings();
   const auto cluster = client.try_read(settings.scope);
-  if (!cluster && !force)
-    throw Failure{fmt::format("the cluster cannot be asked ({}). To forget it on this host all the same: --force",
-                              cluster.error().what)};
+  if (!cluster && !skips_checks)
+    throw Failure{fmt::format(
+        "the cluster is unreachable ({}). To remove the node from this host anyway, add --skip-cluster-checks",
+        cluster.error().what)};
   const bool is_witness = settings.postgresql.data_dir.empty();
   const std::size_t members = !cluster                         ? 0
                               : settings.uses_embedded_store() ? names_in_store(client).size()
@@ -112,38 +117,39 @@ Departure plan_departure(Client& client, bool force) {
   const bool may_go_back = !is_witness && (is_last || (!cluster && was_always_alone(settings)));
   const bool may_have_last_copy = !is_witness && (is_last || !cluster);
   if (const auto disk = may_have_last_copy ? host::missing_data_disk(settings.postgresql.data_dir) : std::nullopt)
-    throw Failure{fmt::format(
-        "{} is not mounted, and may have the last copy of the data. Mount it, or take it out of /etc/fstab. "
-        "Nothing was changed",
-        *disk)};
+    throw Failure{
+        fmt::format("{} is not mounted, and may hold the last copy of the data. Mount it, or remove it from "
+                    "/etc/fstab. Nothing was changed",
+                    *disk)};
   const std::string question =
-      is_last ? fmt::format("{} is the last node of {}, which ends with it. Its data stay in {}. Go on?",
-                            settings.name.text, settings.scope, settings.postgresql.data_dir)
-              : fmt::format("Take {} out of {}?{}", settings.name.text, settings.scope,
-                            is_witness ? "" : " Its data stay in " + settings.postgresql.data_dir);
+      is_last ? fmt::format(
+                    "{} is the last node of {}, so the cluster will cease to exist. Its data is kept in {}. Continue?",
+                    settings.name.text, settings.scope, settings.postgresql.data_dir)
+              : fmt::format("Remove {} from {}?{}", settings.name.text, settings.scope,
+                            is_witness ? "" : " Its data is kept in " + settings.postgresql.data_dir);
   return {.cluster = cluster.value_or(nullptr),
-          .is_forced = force,
+          .skips_checks = skips_checks,
           .is_last = is_last,
           .may_go_back = may_go_back,
           .question = question};
 }
 
 boost::json::object leave(Client& client, const Departure& departure) {
-  const auto& [cluster, force, is_last, may_go_back, question] = departure;
+  const auto& [cluster, skips_checks, is_last, may_go_back, question] = departure;
   const auto settings = client.settings();
   const host::Files files(settings.scope);
   const bool is_witness = settings.postgresql.data_dir.empty();
-  if (cluster && !is_last && !force) check_vote(client);
+  if (cluster && !is_last && !skips_checks) check_vote(client);
   boost::json::object document{
       {"left", settings.scope}, {"data_dir", settings.postgresql.data_dir}, {"changed", !client.is_dry_run()}};
   if (cluster && !is_last && cluster->is_led_by(settings.name)) client::tell_unlogged_tables(client, *cluster);
   if (client.is_dry_run()) {
     client.tell("{} would leave {}{}. Its service would stop, and {} would be removed", settings.name.text,
-                settings.scope, is_last ? ", which ends with it" : "", files.configuration);
+                settings.scope, is_last ? ", which would cease to exist" : "", files.configuration);
     return document;
   }
   if (cluster && !is_last) hand_over_first(client, *cluster);
-  if (cluster && !is_last && settings.uses_embedded_store()) give_up_vote(client, force);
+  if (cluster && !is_last && settings.uses_embedded_store()) give_up_vote(client, skips_checks);
   must(host::systemctl({"disable", "--now", host::service_of(settings.scope)}));
   if (cluster && !is_last && !settings.uses_embedded_store()) client::mark_as_removed(client, settings.name.text);
   host::remove_node(settings);
@@ -151,14 +157,17 @@ boost::json::object leave(Client& client, const Departure& departure) {
   const std::string owner = may_go_back ? give_server_back(settings) : "";
   client.tell("{} has left {}", settings.name.text, settings.scope);
   if (cluster && !is_last)
-    client.inform("This host has seen the cluster's secrets. To renew them, on a member: matriarch rotate-secrets");
+    client.inform(
+        "This host has had access to the cluster's secrets. To replace them, run this on a member: matriarch "
+        "rotate-secrets");
   if (!owner.empty())
     client.tell(
-        "Its server belongs to {} again, and runs. What is left there of the cluster: the users "
-        "matriarch, matriarch_replicator and matriarch_rewinder, and slots of former members (pg_replication_slots)",
+        "PostgreSQL is running, and is managed by {} again. It still has the roles matriarch, matriarch_replicator and "
+        "matriarch_rewinder, and the replication slots of former members (see pg_replication_slots)",
         owner);
   else if (!is_witness)
-    client.tell("Its data are in {}: remove them before this host joins again", settings.postgresql.data_dir);
+    client.tell("Its data is still in {}. Remove that directory before this host joins again",
+                settings.postgresql.data_dir);
   return document;
 }
 

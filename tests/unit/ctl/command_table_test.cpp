@@ -1,7 +1,10 @@
 // What is made from the table of commands. tests/site/test_every_command.py runs each on a cluster.
 #include <fstream>
+#include <iomanip>
+#include <sstream>
 
 #include "ctl/commands/commands.hpp"
+#include "ctl/commands/examples.hpp"
 #include "ctl/showing/monitoring_files.hpp"
 #include "model/json_text.hpp"
 #include "unit/ctl/desk.hpp"
@@ -14,6 +17,14 @@ boost::json::value printed_by(const Desk& desk) {
   return model::read_json(desk.out).value_or(nullptr);
 }
 
+// The program's arguments in a line of shell: quoted text is one word, and a redirection or `&&` ends them.
+Words arguments_in_shell(std::string_view line) {
+  std::istringstream stream{std::string(line)};
+  Words words;
+  for (std::string word; stream >> std::quoted(word, '\'') && word != ">" && word != "&&";) words.push_back(word);
+  return words;
+}
+
 TEST(CommandTable, TheManualAndTheManPageArePrintedFromIt) {
   Desk desk;
   desk.program = "matriarch";
@@ -21,6 +32,39 @@ TEST(CommandTable, TheManualAndTheManPageArePrintedFromIt) {
   EXPECT_EQ(desk.out, document::text_of(document::kProject / "docs/reference/commands.md")) << "matriarch commands";
   EXPECT_EQ(desk.run({"commands", "--man"}), 0);
   EXPECT_EQ(desk.out, document::text_of(document::kProject / "packaging/man/commands.roff")) << "with --man";
+}
+
+TEST(CommandTable, EveryHelpEndsWithOneOrTwoExamples) {
+  Desk desk;
+  for (const Command& command : all_commands()) {
+    const auto count = std::ranges::count(all_examples(), command.name, &Example::command);
+    EXPECT_TRUE(count == 1 || count == 2) << command.name << " has " << count;
+    Words words = arguments_in_shell(command.name);
+    words.emplace_back("--help");
+    EXPECT_EQ(desk.run(words), 0) << command.name << ": " << desk.err;
+    EXPECT_THAT(desk.out, ::testing::EndsWith(examples_in_help(command.name, desk.program)));
+  }
+  EXPECT_EQ(desk.run({"topology", "--help"}), 0);
+  EXPECT_THAT(desk.out, ::testing::ContainsRegex("\nExamples:\n  # [^\n]+\n  patronictl topology\n$"));
+}
+
+TEST(CommandTable, ExamplesUseTheirCommandAndItsOptions) {
+  Desk desk;
+  ASSERT_EQ(desk.run({"commands", "--json"}), 0) << desk.err;
+  const boost::json::value reference = printed_by(desk);
+  std::map<std::string, Words> declared;
+  for (const auto& row : reference.as_array())
+    declared[std::string(row.at("name").as_string())] = boost::json::value_to<Words>(row.at("options"));
+  for (const Example& example : all_examples()) {
+    const Words words = arguments_in_shell(example.line);
+    const Command* command = find_row(words);
+    ASSERT_TRUE(command != nullptr && command->run != nullptr) << example.line;
+    EXPECT_TRUE(example.command == command->name || example.command == command->family()) << example.line;
+    for (const std::string& word : words) {
+      if (!word.starts_with('-')) continue;
+      EXPECT_THAT(declared.at(std::string(command->name)), ::testing::Contains(word)) << example.line;
+    }
+  }
 }
 
 TEST(CommandTable, TheAlertsOfTheChartAreThoseOfGenerate) {
