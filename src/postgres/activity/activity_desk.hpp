@@ -16,7 +16,7 @@ namespace matriarch::postgres {
 // a server with no free connections would not allow a new one.
 class ActivityDesk {
  public:
-  explicit ActivityDesk(const Instance& instance) : local_(instance.local_) {}
+  explicit ActivityDesk(const Instance& instance) : local_(instance.site_) {}
 
   // Includes the texts of queries. Frequent callers get the previous answer again, so that most of the session's time
   // is left to the health checks.

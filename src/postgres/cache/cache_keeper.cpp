@@ -68,8 +68,8 @@ class CacheKeeper::Work {
 };
 
 CacheKeeper::CacheKeeper(const Instance& instance, FetchWorkingSet fetch)
-    : work_(std::make_shared<Work>(instance.local_, std::move(fetch))) {
-  asio::co_spawn(instance.local_->executor, Work::run(work_), asio::detached);
+    : work_(std::make_shared<Work>(instance.site_, std::move(fetch))) {
+  asio::co_spawn(instance.site_->executor, Work::run(work_), asio::detached);
 }
 
 CacheKeeper::~CacheKeeper() {

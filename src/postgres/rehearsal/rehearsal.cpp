@@ -289,8 +289,8 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
 };
 
 Rehearsal::Rehearsal(const Instance& instance, const ports::Board& board)
-    : schedule_(std::make_shared<Schedule>(instance.local_, board)) {
-  asio::co_spawn(instance.local_->executor, Schedule::run(schedule_), asio::detached);
+    : schedule_(std::make_shared<Schedule>(instance.site_, board)) {
+  asio::co_spawn(instance.site_->executor, Schedule::run(schedule_), asio::detached);
 }
 
 void Rehearsal::follow_board() {
