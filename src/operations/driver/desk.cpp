@@ -54,8 +54,9 @@ Words keys_of(const std::string& request) {
       {"/rollback", {"without", "accept_loss"}},
       {"/stop", {"now"}}};
   const auto found = keys.find(request);
-  require(found != keys.end(),
-          R"("kind" is rolling-restart, upgrade-minor, upgrade-major, restore, backup, rotate-password or site move)");
+  require(
+      found != keys.end(),
+      R"("kind" must be rolling-restart, upgrade-minor, upgrade-major, restore, backup, rotate-password or site move)");
   return found->second;
 }
 
@@ -72,7 +73,7 @@ DeskBody read_body(const DeskRequest& request) {
   for (const auto& entry : request.body) {
     const std::string key(entry.key());
     require(key == "kind" || has(keys, key),
-            fmt::format(R"("{}" is no key of {}, which takes: {})", key, name, fmt::join(keys, ", ")));
+            fmt::format(R"(unknown key "{}" for {}, which accepts: {})", key, name, fmt::join(keys, ", ")));
     try {
       decode<DeskBody>({{key, entry.value()}});
     } catch (const Failure&) {
@@ -87,7 +88,7 @@ Restore restore_in(const DeskBody& body, DriverServices& services) {
   const auto time = model::parse_timestamp(body.to);
   const auto lsn = model::parse_lsn(body.to);
   require(body.to_name.empty() ? time || lsn : body.to.empty() && body.to_name.size() < 64,
-          R"(expected "to", a time as in 2030-05-29T14:32:00+02:00 or an LSN, or "to_name")");
+          R"(expected either "to" (a time such as 2030-05-29T14:32:00+02:00, or an LSN) or "to_name")");
   require(time <= services.clock().wall_now(), "the recovery target time is in the future");
   RecoveryTarget& target = restore.aim;
   if (time)
@@ -103,21 +104,22 @@ Restore restore_in(const DeskBody& body, DriverServices& services) {
 Operation::Kind kind_in(const DeskBody& body, DriverServices& services) {
   if (body.kind == "rolling-restart") {
     require(body.since.empty() || model::parse_timestamp(body.since),
-            R"("since" is a time as in 2030-05-29T14:32:00Z)");
+            R"("since" must be a time such as 2030-05-29T14:32:00Z)");
     return RollingRestart{.since = body.since};
   }
   if (body.kind == "upgrade-minor") {
-    require(version_number(body.to) != 0, R"("to" is the new version, as in "15.7")");
+    require(version_number(body.to) != 0, R"("to" must be the new version, such as "15.7")");
     return RollingRestart{.to = body.to};
   }
   if (body.kind == "upgrade-major") {
-    require(body.to.size() == 2 && model::parse_integer(body.to) >= 10, R"("to" is a major version, as in "18")");
-    require(body.bin_dir.empty() || body.bin_dir.starts_with('/'), R"("bin_dir" is a whole path)");
+    require(body.to.size() == 2 && model::parse_integer(body.to) >= 10,
+            R"("to" must be a major version, such as "18")");
+    require(body.bin_dir.empty() || body.bin_dir.starts_with('/'), R"("bin_dir" must be an absolute path)");
     return MajorUpgrade{{.to = body.to, .bin_dir = body.bin_dir, .keep_back = body.keep_back}};
   }
   if (body.kind == "backup") {
     require(body.type.empty() || body.type == "full" || body.type == "diff" || body.type == "incr",
-            R"("type" is "full", "diff" or "incr")");
+            R"("type" must be "full", "diff" or "incr")");
     BackupRun backup;
     backup.type = body.type;
     backup.member = body.member;

@@ -108,7 +108,7 @@ void Dispatcher::keep_in_journal(const Operation& operation, std::int64_t& told)
   if (operation.state == State::kRunning || (lane_ == Lane::kBackups && operation.trouble.failure.empty())) return;
   const std::string outcome = !operation.stopped.empty() ? operation.stopped
                               : operation.goes_back()    ? "rolled back"
-                                                         : "it has succeeded";
+                                                         : "succeeded";
   journal_.event(operation.trouble.failure.empty() ? "operation_ended" : "operation_failed",
                  {{"operation", operation.name()}, {"outcome", with_program(outcome)}});
 }

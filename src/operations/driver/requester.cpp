@@ -14,7 +14,8 @@ namespace {
 constexpr model::Milliseconds kForAnAgentToBegin = 3s, kBetweenProgress = 3s;
 // During a store move, neither store answers until the members have copied the records.
 constexpr model::Milliseconds kPatienceWithAbsentStore = 3min;
-// A new operation waits this long before it replaces the previous record, so that followers of that one see its end.
+// A new operation waits this long before it replaces the previous record, so that a command that is watching the
+// previous operation sees its end.
 constexpr model::Milliseconds kEndStays = 2s;
 constexpr model::Milliseconds kLongestWaitForTurn = 24h;
 

@@ -159,8 +159,8 @@ void refuse_drill_in_real_repository(Turn& turn) {
   if (backup_of(turn).has_backups &&
       object_at(object_at(turn.configuration(), "matriarch"), "backup").contains("drill_of"))
     throw Failure(
-        "this cluster is a recovery drill, and that repository holds the original cluster's backups. Choose another "
-        "repository or --stanza");
+        "this is a test cluster created with --drill, and that repository holds the original cluster's backups. Choose "
+        "another repository or --stanza");
 }
 
 // Only the repository is changed until every member has passed the test.

@@ -1,10 +1,11 @@
-// An import by logical replication. At most one side is open, and it has all that the other has confirmed.
+// An import by logical replication. At most one side is writable, and it has every commit that the other
+// side has acknowledged.
 //
 //   copy ──► follow ──► cut ──► follow ──► ... ──► finish
 //                        └─► call off ─┘
 //
-// Each task has its own phases. A cut leads to whichever side is closed, so the way back is the same cut. Only before
-// the first is there a way that undoes the import.
+// Each task has its own phases. A cutover makes the inactive side writable, so a rollback is just another cutover. The
+// import can be abandoned only before the first cutover.
 #include "operations/machines/import.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>

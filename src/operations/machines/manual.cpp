@@ -5,7 +5,7 @@
 namespace matriarch::operations {
 namespace {
 
-constexpr std::array kWaysInManual{"check", "forward", "rollback check", "back", "rollback to the kept standby"};
+constexpr std::array kWaysInManual{"check", "forward", "rollback check", "rollback", "rollback to the kept standby"};
 
 const char* title_of(Way way) {
   return kWaysInManual.at(static_cast<std::size_t>(way));

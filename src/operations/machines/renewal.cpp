@@ -1,10 +1,12 @@
-// New secrets in place of all that a removed host knows (docs/reference/secrets.md).
+// Replaces every secret that a removed host knows (docs/reference/secrets.md).
 //
-// That host can use each old secret until it is refused, so the order matters. The superuser's password reads files,
-// and goes first. The API's password gets certificates signed, and goes before the authority. At the end the database
-// users get new passwords once more, because the first ones stood in the files while the old one could still read them.
+// That host can use each old secret until it is rejected, so the order matters. The superuser's password can read
+// files, so it is changed first. The API's password can get certificates signed, so it is changed before the CA. At the
+// end the database users get new passwords again, because the first new ones were in the files while the old superuser
+// password could still read them.
 //
-// After any row, every member can reach every other. So it may end anywhere, and the next run begins by the files.
+// After any row, every member can reach every other. So the rotation may stop anywhere, and the next run starts from
+// the state of the files.
 #include <set>
 
 #include "checks/lost_members.hpp"
@@ -205,7 +207,7 @@ Rows new_passwords() {
   return {rotation::change_passwords(), ask(step::kEndOwnSessions, kAll, +sessions).then([](Turn& turn) {
             for (const auto& [name, ended] : turn.results(step::kEndOwnSessions)) {
               if (!ended.names.empty())
-                turn.say(fmt::format("{}: terminated the sessions from {}", name, fmt::join(ended.names, ", ")));
+                turn.say(fmt::format("{}: terminated the sessions of {}", name, fmt::join(ended.names, ", ")));
             }
           })};
 }

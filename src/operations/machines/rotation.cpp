@@ -1,10 +1,10 @@
-// New passwords. PostgreSQL keeps one password a user, so for a while the nodes keep two:
+// New passwords. PostgreSQL keeps one password per user, so for a while the nodes keep two:
 //
 //   offer  every node writes the new one into its file as next_password, and tries both from then on;
 //   store  the primary runs ALTER ROLE;
 //   adopt  when every server has replayed that, every node drops the old one.
 //
-// After any of these requests, every node can log in at every server. So it may end anywhere.
+// After any of these requests, every node can connect to every server. So the rotation may stop anywhere.
 #include "operations/machines/rotation.hpp"
 
 #include <set>

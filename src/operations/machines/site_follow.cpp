@@ -177,7 +177,7 @@ Rows await_members() {
     turn.operation.doing = "waiting for these members to stream: " + joined(behind, ", ");
     if (turn.reports.waited < 10min) return turn.look_again(250ms);
     turn.operation.ending.exit_code = 4;
-    turn.end(fmt::format("still {} after ten minutes. Their agents keep trying: see `status`", turn.operation.doing));
+    turn.end(fmt::format("after ten minutes, still {}. Their agents keep trying: see `status`", turn.operation.doing));
   });
 }
 

@@ -1,11 +1,11 @@
-// The primary moves to the other site. The two stores share nothing, so the order is all that there is:
+// The primary moves to the other site. The two stores share nothing, so safety rests on the order of the steps:
 //
 //   close    this site stops its primary. It is still a cluster like any other, and may open again;
-//   release  once the other site has the last checkpoint, this one becomes a standby cluster;
+//   release  once the other site has the shutdown checkpoint, this one becomes a standby cluster;
 //   tell     one conditional write to the other site's configuration promotes it.
 //
-// After the release this site opens again only if another such write, which excludes that one, has raised the other
-// site's term.
+// After the release this site opens again only if another conditional write has raised the other site's term. Only
+// one of the two writes can succeed.
 #include "checks/words.hpp"
 #include "model/authorship.hpp"
 #include "model/json_merge.hpp"

@@ -73,7 +73,7 @@ namespace step {
 
 inline constexpr Step<Nothing, MemberSecrets> kDescribeSecrets{"describe-secrets", Guard::kOnFiles};
 inline constexpr Step<SecretChange, FilesChanged> kChangeSecret{"change-secret", Guard::kOfOperation};
-// Returns the addresses that the sessions came from.
+// Returns "USER from ADDRESS" for the sessions that it has terminated.
 inline constexpr Step<OwnSessions, Named> kEndOwnSessions{"end-own-sessions", Guard::kOfOperation};
 inline constexpr Step<NewPassword, FilesChanged> kChangeConsole{"change-console-password", Guard::kOfOperation};
 inline constexpr Step<Nothing> kTellConsole{"tell-console-password", Guard::kOfOperation};

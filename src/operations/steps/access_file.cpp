@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kLargestAccessFile = 1U << 20U;
 
-// They keep their quotes, and a comma is a word of its own.
+// The words keep their quotes, and a comma is a word of its own.
 Words words_of_rule(std::string_view line) {
   static const std::regex word(R"(#|,|(?:"[^"]*"|[^\s,"#])+)");
   Words words;
@@ -23,7 +23,7 @@ Words words_of_rule(std::string_view line) {
 
 fs::path file_named(const std::string& word, const fs::path& in, int depth) {
   constexpr int kDeepest = 10;  // as for PostgreSQL
-  if (depth >= kDeepest) throw Failure(in.string() + " names files that name it again");
+  if (depth >= kDeepest) throw Failure(in.string() + " includes files recursively or nests them too deeply");
   return in.parent_path() / boost::erase_all_copy(word, "\"");
 }
 
@@ -70,7 +70,7 @@ std::string written_out_at(const FileReader& files, const fs::path& file, int de
     } else {
       for (const std::string& word : line) {
         const Words names = names_for(files, word, file, depth);
-        if (names.empty()) throw Failure(fmt::format("{} in {} names nobody", word, file.string()));
+        if (names.empty()) throw Failure(fmt::format("{} in {} contains no names", word, file.string()));
         whole += (word == "," || whole.ends_with(',') ? "" : " ") + joined(names, ",");
       }
       whole += '\n';

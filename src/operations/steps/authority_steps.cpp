@@ -1,7 +1,7 @@
-// A member's part in the exchange of the cluster's authority (node_files/authorities.hpp).
+// A member's part in replacing the cluster's CA (node_files/authorities.hpp).
 //
-// Nodes keep their keys, which no other host has seen. So each file can be replaced by itself, and a node starts after
-// a crash between any two.
+// Nodes keep their keys, which no other host has seen. So each file can be replaced independently, and a node can start
+// after a crash between any two replacements.
 #include "operations/steps/authority_steps.hpp"
 
 #include <set>
@@ -18,7 +18,7 @@
 namespace matriarch::operations {
 namespace {
 
-// Holds a new authority until all members have it.
+// Holds a new CA until all members have it.
 std::string offered_authority_file(const Node& node) {
   return node.settings.authority_keyfile + ".next";
 }
@@ -29,7 +29,7 @@ std::vector<node_files::UsedCertificate> certificates_with_ctl(const model::Sett
   return used;
 }
 
-// Those beside restapi.cafile by which this node verifies others.
+// The CA files other than restapi.cafile with which this node verifies its peers.
 std::set<std::string> other_authority_files(const model::Settings& settings) {
   const model::PostgresSettings& server = settings.postgresql;
   std::set<std::string> files{settings.store_tls().cafile, settings.ctl.cacert, settings.pgbouncer.sslrootcert};
@@ -56,7 +56,7 @@ void note_certificates(const model::Settings& settings, const node_files::Author
       told.is_certified = told.is_certified && node_files::is_signed_by(certificate, authority);
       told.store_has_authority = told.store_has_authority || one.what == "store";
     } else if (node_files::is_signed_by_cluster(certificate, authority.certificate)) {
-      told.obstacles.push_back(one.certfile + " has its key inside: give that a file of its own");
+      told.obstacles.push_back(one.certfile + " also contains its private key: move the key to a separate file");
     } else {
       told.unrenewed.push_back("the key of your own certificate " + one.certfile);
     }
@@ -66,7 +66,7 @@ void note_certificates(const model::Settings& settings, const node_files::Author
   }
 }
 
-// Each keeps its names, so that no client notices.
+// Each certificate keeps its names, so that no client notices.
 void install_authority(const Node& node, const node_files::Authority& authority, node_files::FileTexts files) {
   const node_files::Authority before = must(node_files::read_authority(node.settings));
   for (const node_files::UsedCertificate& one : certificates_with_ctl(node.settings)) {
@@ -88,11 +88,11 @@ FilesChanged after_change_of_authority(const Node& node) {
 node_files::Authority authority_as_meant(const Node& node, const MeantAuthority& meant) {
   node_files::Authority authority = must(node_files::read_authority(node.settings));
   if (node_files::authority_mark(authority.certificate) != meant.mark)
-    throw Failure("it has another authority than the others");
+    throw Failure("this member has a different CA than the others");
   return authority;
 }
 
-// Does nothing unless the authority of that mark is the one on offer.
+// Does nothing unless the offered CA is the one with that mark.
 void install_offered_authority(const Node& node, const std::string& mark) {
   const std::string file = offered_authority_file(node);
   if (!fs::exists(file)) return;
@@ -102,7 +102,7 @@ void install_offered_authority(const Node& node, const std::string& mark) {
   fs::remove(file);
 }
 
-// A crash in an earlier run may have left this member with that run's authority, but not yet with its key.
+// A crash in an earlier run may have left this member with that run's CA certificate, but not yet with its key.
 NewAuthority make_next_authority(const Node& node) {
   install_offered_authority(node,
                             node_files::authority_mark(must(node_files::read_pem(node.settings.restapi.tls.cafile))));
@@ -127,7 +127,7 @@ FilesChanged retire_former_authority(const Node& node, const MeantAuthority& mea
   return after_change_of_authority(node);
 }
 
-// The certificates are made again, because their files have the former authority's signature too.
+// The certificates are issued again, because their files also carry the old CA's signature.
 FilesChanged drop_former_authority(const Node& node, const MeantAuthority& meant) {
   node_files::Authority authority = authority_as_meant(node, meant);
   authority.certificate = node_files::without_former_authority(authority.certificate);
@@ -145,7 +145,7 @@ bool shows_certificate_of(const model::HostPort& pooler, const fs::path& authori
                                   {"connect_timeout", "3"}});
 }
 
-// Only `route` knows which authority it has given a router to trust. What a PgBouncer shows its clients can be seen.
+// Only `route` knows which CA it has told a router to trust. The certificate that a PgBouncer presents can be checked.
 Named ask_routers(const Node& node) {
   const std::string file = must(node_files::read_pem(node.settings.restapi.tls.cafile));
   const Scratch scratch;
@@ -171,18 +171,20 @@ void describe_authority(const Node& node, MemberSecrets& told) {
       told.unrenewed.push_back("the key of your own certificate " + one.certfile);
     if (!authority.key.empty())
       told.unrenewed.push_back(fmt::format(
-          "the key of your own authority, {}, and invitations until their hour is over", settings.authority_keyfile));
+          "the key of your own CA, {}, and join tokens until they expire after an hour", settings.authority_keyfile));
     return;
   }
   told.authority = node_files::authority_mark(authority.certificate);
   told.has_former_authority = node_files::has_former_authority(authority.certificate);
   note_certificates(settings, authority, told);
   if (const std::string name = node_files::altered_by_hand(settings); !name.empty())
-    told.obstacles.push_back(fmt::format("ALTER SYSTEM has set {0}. First run there: ALTER SYSTEM RESET {0}", name));
+    told.obstacles.push_back(
+        fmt::format("{0} was set with ALTER SYSTEM. First run on that member: ALTER SYSTEM RESET {0}", name));
   for (const std::string& file : other_authority_files(settings)) {
     if (mentions(node_files::read_pem(file).value_or(""), node_files::present_authority(authority.certificate)))
-      told.obstacles.push_back(fmt::format("{} is a copy of the authority: let the configuration name {} in its place",
-                                           file, settings.restapi.tls.cafile));
+      told.obstacles.push_back(
+          fmt::format("{} is a copy of the CA certificate: change the configuration to use {} instead", file,
+                      settings.restapi.tls.cafile));
   }
 }
 
@@ -194,10 +196,11 @@ json::object call_own_store(const Node& node, const std::string& path) {
   for (auto wait = waiting(15s, 200ms); wait.again();) {
     const auto answer = net::result_of(io, client.request({.method = "POST", .target = path, .body = "{}"}, 30s));
     if (answer && answer->status == 200) return model::read_json_object(answer->body);
-    if (answer && answer->status == 404) throw Failure("its store runs an earlier version: restart the service");
+    if (answer && answer->status == 404)
+      throw Failure("the member's embedded store is still running an older version: restart the service");
     failure = answer ? text_at(model::read_json_object(answer->body), "message") : answer.error().what;
   }
-  throw Failure("its store: " + failure);
+  throw Failure("request to the member's embedded store failed: " + failure);
 }
 
 std::vector<StepWork> authority_steps() {

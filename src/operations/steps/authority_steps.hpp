@@ -1,4 +1,4 @@
-// What `rotate-secrets` needs to know of a member's authority.
+// What `rotate-secrets` needs to know about a member's CA.
 #pragma once
 
 #include "operations/model/secret_steps.hpp"
@@ -6,10 +6,10 @@
 
 namespace matriarch::operations {
 
-// Fills in the fields about it, and adds to `obstacles` and `unrenewed`.
+// Fills in the CA's fields, and adds to `obstacles` and `unrenewed`.
 void describe_authority(const Node& node, MemberSecrets& told);
 
-// Calls the member's embedded store. Throws Failure unless that answers with success.
+// Calls the member's embedded store. Throws Failure unless the call succeeds.
 json::object call_own_store(const Node& node, const std::string& path);
 
 }  // namespace matriarch::operations

@@ -17,8 +17,8 @@
 namespace matriarch::operations {
 namespace {
 
-// What a failed program has said, in short. Of pgBackRest's log that is the error and its hints, and then the warnings,
-// which often have the cause.
+// A summary of a failed program's output. For pgBackRest's log, that is the error and its hints, followed by the
+// warnings, which often have the cause.
 std::string complaint_in(const std::string& said) {
   std::string errors, warnings;
   for (const auto written : postgres::lines_of(said)) {
@@ -60,8 +60,8 @@ std::string run(Words command, const Running& how) {
   whole.environment.emplace_back("LC_ALL=C");
   auto outcome = system::run(std::move(whole), how.limit, how.watch);
   if (!outcome)
-    throw Failure(fmt::format("{} cannot be run; is its package installed? {}", name, outcome.error().message()));
-  if (outcome->timed_out) throw Failure(fmt::format("{} has not ended within {} s", name, how.limit.count() / 1000));
+    throw Failure(fmt::format("could not run {}; is its package installed? {}", name, outcome.error().message()));
+  if (outcome->timed_out) throw Failure(fmt::format("{} did not finish within {} s", name, how.limit.count() / 1000));
   if (outcome->success()) return std::move(outcome->output);
   throw Failure(fmt::format("{} {}: {}", name, system::describe(outcome->status),
                             complaint_in(outcome->errors.empty() ? outcome->output : outcome->errors)));
@@ -69,14 +69,14 @@ std::string run(Words command, const Running& how) {
 
 void run_into(const fs::path& file, Words command, Running how) {
   const system::Fd output(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  if (!output) throw Failure("cannot write " + file.string());
+  if (!output) throw Failure("could not write " + file.string());
   how.output_file = output.get();
   run(std::move(command), how);
 }
 
 Scratch::Scratch() {
   std::string name = fs::temp_directory_path() / (prefix_of_scratch(::getpid()) + "XXXXXX");
-  if (::mkdtemp(name.data()) == nullptr) throw Failure("cannot make " + name);
+  if (::mkdtemp(name.data()) == nullptr) throw Failure("could not create " + name);
   path_ = name;
 }
 
@@ -114,7 +114,7 @@ fs::path work_directory(const model::Settings& settings) {
   return real_path(settings.postgresql.data_dir) += ".operation";
 }
 
-// False if the directory cannot be looked at. Such data is not started either, and the agent says why.
+// False if the directory cannot be accessed. Such data is not started either, and the agent reports why.
 bool is_held(const model::Settings& settings) {
   bool is_marked = false;
   return failure_of([&] { is_marked = fs::exists(work_directory(settings) / "held"); }).empty() && is_marked;
@@ -163,14 +163,14 @@ Words Node::databases() const {
 
 system::Fd Node::lock(const std::string& name) const {
   system::Fd file(::open((run_directory / (name + ".lock")).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0) tell_progress("waiting for an earlier " + name + " to end");
-  if (::flock(file.get(), LOCK_EX) != 0) throw Failure("the run directory cannot be locked");
+  if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0) tell_progress("waiting for an earlier " + name + " to finish");
+  if (::flock(file.get(), LOCK_EX) != 0) throw Failure("could not lock the run directory");
   return file;
 }
 
 model::ControlData control_of(const fs::path& bin_dir, const fs::path& data) {
   const auto control = postgres::parse_control_data(run({bin_dir / "pg_controldata", data}));
-  if (!control) throw Failure("pg_controldata cannot read " + data.string());
+  if (!control) throw Failure("pg_controldata could not read " + data.string());
   return *control;
 }
 

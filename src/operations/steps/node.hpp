@@ -39,7 +39,7 @@ struct Running {
   std::function<void()> watch = {};  // run() calls it every second; if it throws, the program is killed
   int output_file = -1;
 };
-// Runs a program and returns its output. If it fails, this throws Failure with the program's last words.
+// Runs a program and returns its output. If it fails, this throws Failure with the end of its error output.
 std::string run(Words command, const Running& how = {});
 // The progress line for system::Command::on_survivors.
 std::string waiting_for_survivors(const std::string& names);
@@ -47,15 +47,15 @@ std::string waiting_for_survivors(const std::string& names);
 void run_into(const fs::path& file, Words command, Running how);
 std::string last_lines(std::string_view text, std::size_t count);
 
-// Tells how far the step is. The operator sees the latest such line.
+// Reports the step's progress. The operator sees the latest such line.
 void tell_progress(const std::string& text);
-// For `matriarch events`, which needs no login: so never with a message that may quote a row.
+// For `matriarch events`, which needs no credentials, so never pass a message that may quote a row.
 void tell_event(const std::string& kind, const json::object& details);
 inline system::Wait waiting(model::Milliseconds limit, model::Milliseconds pause) {
   return {limit, pause, tell_progress};
 }
 
-// A new directory among the temporary files, which goes with this object.
+// A new temporary directory, which is removed with this object.
 class Scratch {
  public:
   Scratch();
@@ -71,12 +71,12 @@ class Scratch {
 void remove_scratch_of(pid_t process);
 
 json::value read_json_file(const fs::path& file, std::size_t longest = 1U << 20U);
-// Beside the data directory, on its file system.
+// Next to the data directory, on the same file system.
 fs::path work_directory(const model::Settings& settings);
 bool is_held(const model::Settings& settings);
-// In the work directory, while a member is held with the data that it had as a standby.
+// A file in the work directory, present while a member is held with the data that it had as a standby.
 inline constexpr const char* kHeldAsStandby = "held-as-standby";
-// Whether somebody has promoted that data while the member was held.
+// Whether that data was promoted manually while the member was held.
 bool was_promoted_by_hand(const model::Settings& settings);
 
 struct Node {
@@ -84,19 +84,19 @@ struct Node {
   settings::LocalSource source;
   fs::path run_directory;
   std::function<std::string(std::uint64_t offset)> read_catalogs;  // of the primary; empty at their end
-  std::string why_files_are_closed = {};                           // to the API; empty: they are not
+  std::string why_files_are_closed = {};                           // why the API may not change files; empty if it may
   StoreSeen store = {};
-  fs::path work_elsewhere = {};   // of a node that is not made yet
+  fs::path work_elsewhere = {};   // for a node that does not exist yet
   std::string store_socket = {};  // of its embedded store, if it has one
-  json::object dynamic = {};      // the shared configuration, as the store has it
+  json::object dynamic = {};      // the dynamic configuration, as the store has it
 
   fs::path data() const { return real_path(settings.postgresql.data_dir); }
   fs::path work() const { return work_elsewhere.empty() ? work_directory(settings) : work_elsewhere; }
   fs::path bin_dir() const;
   postgres::ConfigPaths config_paths() const;
-  // How to log in at its own server, as the superuser.
+  // The connection parameters for this member's server, as the superuser.
   Login login(const std::string& database = {}) const;
-  // The same login as variables of the environment, for PostgreSQL's programs.
+  // The same parameters as environment variables, for PostgreSQL's programs.
   Words environment() const;
   Words databases() const;
   // Waits until no other step on this member has the lock of that name.

@@ -26,7 +26,7 @@ bool share_a_mount(const fs::path& one, const fs::path& other) {
 constexpr const char* kDiscarded = "matriarch.discarded";
 
 // Renames the directory into `place`, which is on its file system, to be removed later. If the server would lack the
-// room to start, it is removed at once.
+// disk space to start, the directory is removed at once.
 void discard(const fs::path& work, const fs::path& directory, const fs::path& place) {
   constexpr std::uint64_t kRoomToStart = 1U << 30U;
   if (!fs::exists(directory)) return;
@@ -47,9 +47,9 @@ std::vector<fs::path> directories_in_tablespaces(const fs::path& data, const std
   return all;
 }
 
-// The note "aside" in the work directory is written before anything moves. It has the "version" of the data, the
-// "phase" that the moves are in, and "places": for each link, the directory that it leads to and where that one's
-// content goes.
+// The file "aside" in the work directory is written before anything moves. It has the "version" of the data, the
+// "phase" that the moves are in, and "places": for each link, its target directory and where that directory's content
+// goes.
 class Aside {
  public:
   Aside(const Node& node, const std::string& suffix)
@@ -80,7 +80,7 @@ class Aside {
     if (!fs::exists(data_)) must(system::make_private_directory(data_));
     if (!fs::exists(kept_)) fs::create_directory(kept_, data_);
     for (const Place& place : places()) {
-      if (!fs::exists(place.home)) continue;  // of data that is damaged
+      if (!fs::exists(place.home)) continue;  // the data is damaged
       must(system::make_private_directory(place.aside));
       must(system::sync_path(place.aside.parent_path()));
       move_entries(place.home, place.aside, [&](const fs::path& entry) { return is_of_server(place, entry); });
@@ -138,11 +138,11 @@ class Aside {
                                   : is_tablespace_of(text_at(note_, "version"), entry.filename().native());
   }
 
-  // Removes the restored data. All of the former state has left, so whatever has one of its names came afterwards.
+  // Removes the restored data. All of the former state has been moved out, so any entry with one of its names is newer.
   void remove_newcomer() const {
     const fs::path work = file_.parent_path();
     fs::remove(data_ / "global/pg_control");
-    // A restore that was ended may not have got as far as PG_VERSION.
+    // An aborted restore may not have got as far as PG_VERSION.
     for (const fs::path& directory : directories_in_tablespaces(data_, text_at(note_, "version")))
       discard(work, directory, directory.parent_path());
     remove_tablespaces(data_);
@@ -179,8 +179,8 @@ void require_room(const fs::path& place, std::uint64_t bytes) {
   constexpr std::uint64_t kForWal = 256U << 20U;
   const std::uint64_t free = must(system::free_space(place));
   if (free < bytes + kForWal)
-    throw Failure(fmt::format("{} has {} MB free, and {} MB are needed: make room", place.string(), free >> 20U,
-                              (bytes + kForWal) >> 20U));
+    throw Failure(fmt::format("not enough disk space: {} has {} MB free, and {} MB are needed", place.string(),
+                              free >> 20U, (bytes + kForWal) >> 20U));
 }
 
 std::uint64_t bytes_in(const fs::path& directory) {
@@ -195,12 +195,11 @@ std::uint64_t bytes_in(const fs::path& directory) {
 
 void require_movable(const fs::path& data) {
   if (!share_a_mount(data, data.parent_path()))
-    throw Failure(
-        data.string() +
-        " is a mount point: move its content into a directory below it, and name that as postgresql.data_dir");
+    throw Failure(data.string() +
+                  " is a mount point: move its contents into a subdirectory, and set postgresql.data_dir to that");
   if (::access(data.parent_path().c_str(), W_OK) != 0)
-    throw Failure(fmt::format("directories beside {} are needed: let PostgreSQL's user write to {}", data.string(),
-                              data.parent_path().string()));
+    throw Failure(fmt::format("directories must be created next to {}: give PostgreSQL's user write access to {}",
+                              data.string(), data.parent_path().string()));
   require_no_mount_in_state(data);
 }
 
@@ -234,7 +233,8 @@ void move_entries(const fs::path& from, const fs::path& to, const std::function<
     if (!is_meant(entry)) continue;
     const fs::path there = to / entry.filename();
     if (fs::exists(fs::symlink_status(there)))
-      throw Failure(fmt::format("{} is in the way of {}: move it away", there.string(), entry.string()));
+      throw Failure(
+          fmt::format("{} already exists, so {} cannot be moved there: move it away", there.string(), entry.string()));
     fs::rename(entry, there);
   }
   must(system::sync_path(to));

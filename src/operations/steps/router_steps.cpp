@@ -1,5 +1,6 @@
-// The cluster's part in `matriarch route pgbouncer`: a login by which it reads the users, a certificate, and its place
-// in each member's file. Each step says whether it has changed anything, or with `only_looks` whether it would.
+// The cluster's part in `matriarch route pgbouncer`: a role with which the PgBouncer reads the users, a certificate,
+// and its entry in each member's configuration file. Each step returns whether it has changed anything, or with
+// `only_looks` whether it would.
 #include "operations/steps/router_steps.hpp"
 
 #include <algorithm>
@@ -17,13 +18,14 @@
 namespace matriarch::operations {
 namespace {
 
-// ---- what the PgBouncers have in the server ----
+// ---- the PgBouncers' objects in the server ----
 //
-// A role each, and one database in which they read the users. So no dump of a user's database has anything of ours.
+// Each has a role, and all share one database in which they read the users. So no dump of a user's database contains
+// any object of ours.
 
-// A pooler hides where a client comes from, and so gets past pg_hba. Who could reach the server's files stays outside,
-// also by SET ROLE, or before 16 by CREATEROLE. pg_shdepend has the grants of all databases, and built-in functions
-// have the same number in each.
+// A pooler hides a client's address, and so bypasses pg_hba. Roles that could reach the server's files are therefore
+// excluded, also if they could do so by SET ROLE, or before 16 by CREATEROLE. pg_shdepend has the grants of all
+// databases, and built-in functions have the same OID in each.
 constexpr std::string_view kPooledUsers = R"(
   WITH barred AS MATERIALIZED (
     SELECT oid FROM pg_authid
@@ -37,9 +39,9 @@ constexpr std::string_view kPooledUsers = R"(
   WHERE rolcanlogin AND rolpassword IS NOT NULL AND COALESCE(rolvaliduntil > now(), true)
     AND NOT EXISTS (SELECT FROM barred WHERE pg_has_role(asked.oid, barred.oid, 'member')))";
 
-// The lines of pg_hba.conf as the disk has them; NULL if they are not in force, because a line is invalid (it has no
-// type), or a file has changed since the last reload. `error` next to a type only warns that the line cannot match.
-// pg_hba_file_rules() drops the quotes that make a keyword a name, so the file's own text tells which lines have such.
+// The lines of pg_hba.conf on disk; NULL if they are not in force, because a line is invalid (it has no type), or a
+// file has changed since the last reload. `error` next to a type only warns that the line cannot match.
+// pg_hba_file_rules() drops the quotes that turn a keyword into a name, so the file's own text is searched for them.
 constexpr std::string_view kHbaOnDisk = R"sql(
   WITH line AS MATERIALIZED (
     SELECT r.*, COALESCE(to_jsonb(r)->>'file_name', current_setting('hba_file')) AS file
@@ -56,9 +58,9 @@ constexpr std::string_view kHbaOnDisk = R"sql(
     ORDER BY ordinality) FILTER (WHERE error IS NULL), '[]') END
   FROM line JOIN file USING (file))sql";
 
-// pg_hba for a pooler: a line for each database, with the names that groups and patterns stand for. Only the server
-// knows those. What asks for more than a password rejects, since a pooler cannot pass it on. Where a keyword may
-// be a name, a line that rejects means both, and one that admits is left out.
+// pg_hba for a pooler: a line for each database, with groups and patterns expanded to names, which only the server
+// knows. A method that needs more than a password becomes `reject`, since a pooler cannot pass it on. Where a keyword
+// may be a name, a line that rejects applies to both meanings, and a line that admits is omitted.
 constexpr std::string_view kPooledHba = R"(
   SELECT COALESCE(jsonb_agg(concat_ws(' ', line.type, place.word, who.words, line.address, line.netmask, line.method)
     ORDER BY line.ordinality, place.word, place.members_of), '[]')
@@ -84,12 +86,15 @@ constexpr std::string_view kPooledHba = R"(
     ) who(words)
   WHERE line.type <> 'local' AND who.words IS NOT NULL AND (line.method = 'reject' OR line.quotes_keyword IS NOT TRUE))";
 
-// It is asked several times a second, and gives no row while the stamp is the known one. What the roles' rows do not
-// show, such as a password that expires, comes with the next 5 s. It checks its caller itself, and so needs no grant.
-// The row without a name tells which run of a server this is, and what else decides how a login goes there.
-// Nothing shows the pg_hba that is in force. So the caller keeps it as `loaded`, from the first question after a
-// reload, and the disk counts only after the next reload that finds no mistake. A session that began after a reload has
-// an earlier time of it. `defaults` marks the reported settings that the caller's own session may not show.
+// The function is called several times a second, and returns no row while the stamp is the known one. A change that the
+// roles' rows do not show, such as a password that expires, is picked up within 5 s. The function checks its caller
+// itself, and so needs no grant. The row without a name identifies this run of the server, and has whatever else
+// affects a connection attempt.
+//
+// PostgreSQL does not show the pg_hba that is in force. So the caller keeps it as `loaded`, from the first call after a
+// reload, and the file on disk counts again only after the next reload without errors. A session that began after a
+// reload sees an earlier reload time. `defaults` is a fingerprint of the reported settings that the caller's own
+// session may not show.
 constexpr std::string_view kUsersBody = R"(
 DECLARE
   catalogs text := md5(concat(
@@ -129,7 +134,7 @@ CREATE FUNCTION matriarch.users(known text, loaded jsonb DEFAULT NULL)
 GRANT EXECUTE ON FUNCTION matriarch.users(text, jsonb) TO PUBLIC;
 GRANT CONNECT ON DATABASE matriarch_pgbouncer TO matriarch_pgbouncer;
 COMMENT ON DATABASE matriarch_pgbouncer IS 'The PgBouncers of matriarch route read the users here')";
-// Whether the schema is a superuser's, and whether the poolers can use the function as it is meant.
+// Whether a superuser owns the schema, and whether the poolers can use the function as intended.
 constexpr std::string_view kStateOfFunction = R"(
 SELECT owner.rolsuper, prosrc = {body} AND prosecdef AND (SELECT rolsuper FROM pg_roles WHERE oid = proowner)
   AND to_regclass('matriarch.console') IS NOT NULL AND has_database_privilege(poolers.oid, current_database(), 'connect')
@@ -139,13 +144,14 @@ FROM pg_namespace n JOIN pg_roles owner ON owner.oid = nspowner
   LEFT JOIN pg_roles poolers ON poolers.rolname = 'matriarch_pgbouncer'
 WHERE nspname = 'matriarch')";
 
-// Its search_path wins over that which the owner of a database may set. Its questions would fill a log of statements.
+// The role's search_path overrides one that a database's owner may set. Its frequent queries would fill a statement
+// log.
 constexpr std::string_view kPoolerRole = R"(
 {verb} ROLE {role} LOGIN PASSWORD {verifier}; GRANT matriarch_pgbouncer TO {role};
 ALTER ROLE {role} SET search_path = pg_catalog; ALTER ROLE {role} SET log_statement = none;
 ALTER ROLE {role} SET log_min_duration_statement = -1; ALTER ROLE {role} SET log_duration = off)";
 
-// Each says whether it has changed anything, or with `only_looks` whether it would. Throws Failure.
+// Each returns whether it has changed anything, or with `only_looks` whether it would. Throws Failure.
 struct PoolerLogins {
   const Node& node;
   bool only_looks;
@@ -156,7 +162,7 @@ struct PoolerLogins {
   // Drops the database once no pooler has a role. It stays if somebody has put anything else there.
   bool drop_unused_database() const;
 
-  // A renewal leaves the console's login in the database. It must stay that of the members' files.
+  // `rotate-secrets` stores the admin console's credentials in the database. They must match the members' files.
   bool mend_console() const;
 };
 
@@ -167,7 +173,7 @@ bool make_function(const PoolerLogins& logins) {
                                                    fmt::arg("hba", kPooledHba), fmt::arg("disk", kHbaOnDisk)));
   const auto found = session.ask(fmt::format(kStateOfFunction, fmt::arg("body", body)));
   if (!found.empty() && found[0][0] != "t")
-    throw Failure(fmt::format("the schema matriarch in {} belongs to no superuser: drop it", model::kPoolers));
+    throw Failure(fmt::format("schema matriarch in database {} is not owned by a superuser: drop it", model::kPoolers));
   if (!found.empty() && found[0][1] == "t") return false;
   if (!logins.only_looks) session.ask(fmt::format(kUsersFunction, fmt::arg("body", body)));
   return true;
@@ -177,7 +183,7 @@ bool has_role(Session& session, const std::string& name) {
   return !session.ask("SELECT FROM pg_catalog.pg_roles WHERE rolname = " + sql_literal(name)).empty();
 }
 
-// Whether the poolers' database belongs to a superuser. Nothing: it does not exist.
+// Whether a superuser owns the poolers' database. Returns nothing if it does not exist.
 std::optional<bool> is_database_a_superusers(Session& session) {
   const auto found = session.ask(
       "SELECT rolsuper FROM pg_catalog.pg_database JOIN pg_catalog.pg_roles r ON r.oid = datdba "
@@ -216,7 +222,7 @@ bool PoolerLogins::drop_role(const std::string& name) const {
 bool PoolerLogins::make_database() const {
   Session session(node.login());
   const auto is_ours = is_database_a_superusers(session);
-  if (is_ours == false) throw Failure("the database matriarch_pgbouncer belongs to no superuser: rename it");
+  if (is_ours == false) throw Failure("database matriarch_pgbouncer is not owned by a superuser: rename it");
   if (!is_ours && only_looks) return true;
   if (!is_ours) session.ask("CREATE DATABASE matriarch_pgbouncer TEMPLATE template0");
   return make_function(*this);
@@ -262,7 +268,8 @@ json::object describe_for_routers(const Node& node, const json::object& /*argume
 
 // On the primary.
 json::object admit_pooler(const Node& node, const json::object& arguments) {
-  if (arguments.contains("in_each_database")) throw Failure("this command is older than 0.4.0: upgrade its package");
+  if (arguments.contains("in_each_database"))
+    throw Failure("the command is from a release before 0.4.0: upgrade its package");
   const model::Settings& settings = node.settings;
   const PoolerLogins logins{node, model::flag_at(arguments, "only_looks")};
   const std::string role = role_in(arguments);
@@ -296,7 +303,7 @@ json::object dismiss_pooler(const Node& node, const json::object& arguments) {
   return {{"changed", logins.drop_unused_database() || had_role}};
 }
 
-// `route pgbouncer` of 0.4.0 ends with this question, and fails without an answer.
+// `route pgbouncer` of 0.4.0 ends with this request, and fails without a reply.
 json::object tidy_after_poolers(const Node& /*node*/, const json::object& /*arguments*/) {
   return {{"databases", json::array()}};
 }
@@ -353,7 +360,9 @@ void write_pooler_section(const Node& node, const json::object& section, bool on
   const std::string path = node_files::home_of(node.source, loaded, has_section ? "matriarch.pgbouncer.hosts" : "name");
   const auto text =
       node_files::with_own_section(must(node_files::read_own_configuration(node.source, path)), "pgbouncer", section);
-  if (!text) throw Failure(fmt::format("matriarch.pgbouncer cannot be changed line by line in {}", path));
+  if (!text)
+    throw Failure(
+        fmt::format("could not edit matriarch.pgbouncer in {}: its YAML cannot be edited line by line", path));
   if (!only_looks) must(node_files::rewrite({{path, *text}}));
 }
 

@@ -5,11 +5,13 @@
 
 namespace matriarch::operations {
 
-// On the primary: the database and the function by which PgBouncers read the users. REQUIRES: their group role exists.
+// On the primary: creates the database and the function from which PgBouncers read the users. REQUIRES: their group
+// role exists.
 void make_database_of_poolers(const Node& node);
-// On the primary: the PgBouncers of `route` take the login of this member's `matriarch.pgbouncer` for their consoles.
+// On the primary: passes the admin console credentials in this member's `matriarch.pgbouncer` to the PgBouncers of
+// `route`.
 void tell_console_to_poolers(const Node& node);
-// Makes this `matriarch.pgbouncer` of the member's file. An empty section is taken out.
+// Writes `section` as `matriarch.pgbouncer` in the member's configuration file. An empty section is removed.
 void write_pooler_section(const Node& node, const json::object& section, bool only_looks = false);
 
 }  // namespace matriarch::operations

@@ -16,7 +16,7 @@ class Sandbox {
 
   // Throws QueryFailed.
   void run(const std::string& statements);
-  // Removes its objects. It has to be called before the commit.
+  // Drops the sandbox's objects. Must be called before the commit.
   void close();
 
  private:

@@ -1,4 +1,4 @@
-// A member's part in `rotate-secrets`, but for the authority: the secrets in its file, and sessions that outlive them.
+// A member's part in `rotate-secrets`, except for the CA: the secrets in its file, and sessions that outlive them.
 #include <boost/asio/ip/tcp.hpp>
 #include <set>
 
@@ -16,19 +16,19 @@ namespace {
 
 constexpr node_files::SecretPlace kConsolePassword{"matriarch.pgbouncer", "password", "second_password"};
 
-// A host that is no member any more has the same files.
+// Lists the other secrets on this host, since a removed host has the same files.
 void name_other_secrets(const Node& node, const json::object& configuration, Words& names) {
   if (const auto file = node_files::read_backup_file(node.source.environment); file && file->has_stanza) {
     Words keys;
     for (const auto& entry : file->options) {
       const std::string name(entry.key());
       if (model::names_a_secret(name) || mentions(name, "-key")) keys.push_back(name);
-      if (name.ends_with("-host")) keys.push_back("the login at " + text_at(file->options, name));
+      if (name.ends_with("-host")) keys.push_back("the credentials for " + text_at(file->options, name));
     }
     if (!keys.empty())
       names.push_back(fmt::format("the keys of the backup repository in {}: {}", file->path, fmt::join(keys, ", ")));
   } else if (!file) {
-    names.push_back("the keys of a backup repository, if there is one: " + file.error());
+    names.push_back("the keys of the backup repository, if there is one: " + file.error());
   }
   for (const char* key : {"embedded.client_password", "raft.password", "etcd.password", "etcd3.password",
                           "consul.token", "zookeeper.auth_data"}) {
@@ -36,10 +36,10 @@ void name_other_secrets(const Node& node, const json::object& configuration, Wor
   }
   if (!node.settings.uses_embedded_store() && node.settings.store_tls().enabled())
     names.push_back("the key of " + node.settings.store_tls().certfile + ", for the store");
-  if (!node.settings.restapi.users.empty()) names.emplace_back("the hashes of the passwords in matriarch.users");
+  if (!node.settings.restapi.users.empty()) names.emplace_back("the password hashes in matriarch.users");
 }
 
-// The edit is tried now, so that a renewal that begins can end.
+// The edit is tested now, so that a rotation that starts can also finish.
 SecretMarks try_secret(const Node& node, const json::object& configuration, const node_files::SecretPlace& place,
                        Words& obstacles) {
   const node_files::SecretPair present = node_files::secrets_at(place, configuration);
@@ -53,7 +53,7 @@ MemberSecrets describe_secrets(const Node& node) {
   const json::object configuration = settings::load(node.source).raw;
   MemberSecrets told;
   told.api = try_secret(node, configuration, node_files::kApiPassword, told.obstacles);
-  // Where it has certificates, the store does not look at its secret.
+  // A store that has certificates ignores its secret.
   if (node.settings.uses_embedded_store() && !node.settings.store_tls().enabled())
     told.store = try_secret(node, configuration, node_files::kStoreSecret, told.obstacles);
   if (!try_secret(node, configuration, kConsolePassword, told.obstacles).first.empty()) {
@@ -71,7 +71,8 @@ FilesChanged change_secret(const Node& node, const SecretChange& change) {
   node_files::SecretPair wanted = present;
   if (node_files::mark_of(wanted.first) != change.first) std::swap(wanted.first, wanted.second);
   if (change.first.empty() || node_files::mark_of(wanted.first) != change.first)
-    throw Failure(fmt::format("{}.{} has changed in its file meanwhile", place.section, place.first));
+    throw Failure(
+        fmt::format("{}.{} was changed in the configuration file during the rotation", place.section, place.first));
   if (!change.offer.empty() || change.drops_second) wanted.second = change.offer;
   if (wanted != present) must(node_files::rewrite(must(node_files::files_with_secrets(node.source, place, wanted))));
   if (change.which == SharedSecret::kStore) call_own_store(node, "/matriarch/store/reload");
@@ -90,7 +91,7 @@ std::string array_of_texts(const Words& texts) {
   return fmt::format("ARRAY[{}]::text[]", fmt::join(literals, ", "));
 }
 
-// A session outlives the password that it came with. A member that comes from an unknown address connects again.
+// A session outlives the password that opened it. A member that is disconnected for an unknown address reconnects.
 Named end_own_sessions(const Node& node, const OwnSessions& own) {
   boost::asio::io_context io;
   boost::asio::ip::tcp::resolver resolver(io);

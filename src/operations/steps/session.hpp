@@ -11,7 +11,7 @@ namespace matriarch::operations {
 
 struct QueryFailed : Failure {
   QueryFailed(const std::string& what, std::string state) : Failure(what), sqlstate(std::move(state)) {}
-  std::string sqlstate;  // empty: it was not the server that refused
+  std::string sqlstate;  // empty if the error did not come from the server
 };
 
 // A connection that outlasts one statement: for transactions, locks and temporary slots.
@@ -26,13 +26,13 @@ class Session {
   // The first value of each row, and that of the first row.
   Words ask_column(const std::string& sql);
   std::string ask_one(const std::string& sql) { return ask(sql).at(0).at(0); }
-  // The data of a COPY TO STDOUT among the statements `reading` goes to a COPY FROM STDIN among those of `writing`,
-  // which ends well only if all of `reading` has. `passed` is told the bytes of each piece, and may throw.
+  // Pipes the data of a COPY TO STDOUT in the statements `reading` to a COPY FROM STDIN in `writing`, which succeeds
+  // only if all of `reading` has. `passed` is called with the size of each piece, and may throw.
   void pipe_to(Session& target, const std::string& reading, const std::string& writing,
                const std::function<void(std::size_t)>& passed, model::Milliseconds limit);
   // `take` is given the data of a COPY TO STDOUT, some whole rows at a time.
   void read_copy(const std::string& sql, const std::function<void(std::string_view)>& take, model::Milliseconds limit);
-  // For what the agent does on a connection of its own. Throws Failure.
+  // For the agent's code that takes a connection. Throws Failure.
   postgres::Connection& connection() { return *connection_; }
   template <typename Outcome>
   void await(boost::asio::awaitable<Outcome> work) {

@@ -1,4 +1,4 @@
-// A member's part in a change between two sites: what the servers of both have.
+// A member's part in `site move` and `site follow`: comparing the servers of the two sites.
 #include "operations/model/site_steps.hpp"
 
 #include <fstream>
@@ -27,7 +27,7 @@ constexpr model::Milliseconds kForOtherSite = 3s;
 Login login_at(const Node& node, const Addresses& addresses, const model::Credentials& user) {
   const std::string url = model::postgres_url(addresses.hosts, addresses.ports, node.settings.postgresql.database);
   auto login = postgres::source_conninfo(node.settings, {.conn_url = url}, user);
-  if (!login) throw Failure(addresses.hosts + " is no address of a server");
+  if (!login) throw Failure(addresses.hosts + " is not a valid server address");
   (*login)["connect_timeout"] = "2";
   (*login)["options"] = postgres::session_options({});
   return *login;
@@ -56,7 +56,7 @@ SeenServer look_at_server(const Node& node, const Addresses& address) {
     seen.lsn = model::parse_lsn(identity.at(2)).value_or(model::Lsn());
   });
   if (!seen.failure.empty() || seen.is_primary) return seen;
-  // One that does not let the superuser in counts as streaming.
+  // A server that rejects the superuser is assumed to be streaming.
   (void)failure_of([&] {
     Session session(login_at(node, address, own.superuser), kForOtherSite);
     seen.reads_only_archive = session.ask("SHOW primary_conninfo", kForOtherSite).at(0).at(0).empty();
@@ -85,7 +85,7 @@ SeenServers look_at_servers(const Node& node, const Addresses& addresses) {
   SeenServers seen{look_at_own_server(node), {}};
   if (addresses.hosts.empty()) return seen;
   const auto hosts = postgres::split(addresses.hosts, ','), ports = postgres::split(addresses.ports, ',');
-  if (hosts.size() > kMostHosts) throw Failure(fmt::format("a site has at most {} hosts", kMostHosts));
+  if (hosts.size() > kMostHosts) throw Failure(fmt::format("a site can have at most {} hosts", kMostHosts));
   std::vector<std::future<SeenServer>> looks;
   for (std::size_t i = 0; i < hosts.size(); ++i) {
     const std::string_view port = ports.empty() ? "" : ports[std::min(i, ports.size() - 1)];
@@ -96,7 +96,7 @@ SeenServers look_at_servers(const Node& node, const Addresses& addresses) {
   return seen;
 }
 
-// ---- own commits ----
+// ---- commits that only this site has ----
 
 model::HistoryFile history_at_primary(const Node& node, const Addresses& addresses) {
   Session session(at_primary(for_replication(login_at(node, addresses, node.settings.postgresql.replication))));
@@ -106,7 +106,7 @@ model::HistoryFile history_at_primary(const Node& node, const Addresses& address
   return {.timeline = {timeline}, .lines = postgres::parse_history_file(text)};
 }
 
-// pg_waldump always ends with a complaint, for nothing tells it where the last timeline does.
+// pg_waldump always ends with an error, since it is not told where the last timeline ends.
 void count_commits(const Node& node, const model::HistoryLine& stretch, model::Lsn from, OwnCommits& own) {
   const auto size = std::stoull(control_lines(node.bin_dir(), node.data()).at("Bytes per WAL segment"));
   const fs::path wal = node.data() / "pg_wal";
@@ -130,7 +130,7 @@ void count_commits(const Node& node, const model::HistoryLine& stretch, model::L
   }
 }
 
-// A position behind the last record. Files after that one are recycled, and hold nothing.
+// A position after the last record. Later files are recycled, and hold nothing.
 model::Lsn end_of_wal(const Node& node, const model::ControlData& control) {
   constexpr std::uint64_t kMostAfterCheckpoint = 1ULL << 36U;
   const SeenServer own = look_at_own_server(node);
@@ -160,25 +160,27 @@ OwnCommits find_own_commits(const Node& node, const OwnCommitsOrder& order) {
   return own;
 }
 
-// ---- a new copy of another system ----
+// ---- a base backup of a cluster with another system identifier ----
 
 CopyCheck check_copy_of_site(const Node& node, const CopyCheckOrder& order) {
   CopyCheck found{describe_server(at_primary(login_at(node, order, node.settings.postgresql.superuser))),
                   major_version_in(node.data()),
                   {}};
-  if (found.own_version.empty()) throw Failure("it has no data, and its version is not known: `member remove` it");
+  if (found.own_version.empty())
+    throw Failure("this member has no data, so its PostgreSQL version is unknown: remove it with `member remove`");
   const Upgrade upgrade(
       node, {{.to = found.source.version, .bin_dir = order.bin_dir, .old = {.version = found.own_version}}});
   if (!fs::exists(upgrade.new_bin / "postgres"))
-    throw Failure(fmt::format("the other site runs PostgreSQL {}: install it here, or name its programs with --bin-dir",
-                              found.source.version));
+    throw Failure(fmt::format(
+        "the other site runs PostgreSQL {}: install that version here, or specify its binaries with --bin-dir",
+        found.source.version));
   found.bin_dirs = {{"old", upgrade.old_bin}, {"new", upgrade.new_bin}};
   return found;
 }
 
 // ---- the stop for a move ----
 
-// REQUIRES: the agent has begun the stop. The control file tells of its end before the archive has the last file.
+// REQUIRES: the agent has begun the shutdown. The control file shows its end before the archive has the last file.
 LastCheckpoint await_last_checkpoint(const Node& node) {
   bool has_run = true;
   for (auto wait = waiting(std::chrono::minutes(10), 5ms); wait.again();) {
@@ -187,7 +189,7 @@ LastCheckpoint await_last_checkpoint(const Node& node) {
     if (!has_run || !control.was_primary()) break;
     has_run = fs::exists(node.data() / "postmaster.pid") && server_runs(node.bin_dir(), node.data());
   }
-  throw Failure("its server has not stopped cleanly: see its log");
+  throw Failure("PostgreSQL did not shut down cleanly: see its log");
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ json::object run_step(const StepWork& step, const Node& node, const json::object
   if (step.guard < Guard::kOfOperation) return step.run(node, arguments);
   const system::Fd lock = node.lock("step");
   if (step.guard == Guard::kOnData && !is_held(node.settings))
-    throw Failure("this member is not held: its data stays as it is");
+    throw Failure("this member is not held by an operation, so its data cannot be changed");
   return step.run(node, arguments);
 }
 

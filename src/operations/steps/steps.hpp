@@ -1,4 +1,4 @@
-// The work behind the steps' names, on this member.
+// The functions that implement the steps on this member, by name.
 #pragma once
 
 #include "operations/model/step.hpp"
@@ -21,7 +21,7 @@ struct StepWork {
   std::string_view name;
   Guard guard;
   std::function<json::object(const Node& node, const json::object& arguments)> run;
-  // Called after the step was killed: stops the servers that have left its tree of processes.
+  // Called after the step was killed: stops the servers that have left its process tree.
   std::function<void(const Node& node, const json::object& arguments)> stop_daemons;
 
   template <typename Request, typename Result, typename Work>
@@ -57,9 +57,9 @@ std::vector<StepWork> secret_steps();
 std::vector<StepWork> authority_steps();
 std::vector<StepWork> site_steps();
 
-// The replica method: a delta restore, if the repository leads to where that server is.
+// The replica creation method: a delta restore, if the repository can bring this member close to that server.
 void restore_standby_of(const Node& node, const std::string& conninfo);
-// `create` has these run before there is a node: "look", "plan", "recover" and "adopt".
+// `create` runs these steps before there is a node: "look", "plan", "recover" and "adopt".
 json::object run_step_of_first_node(std::string_view name, const Node& node, const json::object& arguments);
 
 }  // namespace matriarch::operations

@@ -1,4 +1,5 @@
-// A member's file during `store move`: it gets the next store beside the one in use, and loses one of them at the end.
+// A member's configuration file during `store move`: the new store is added next to the current one, and one of them is
+// removed at the end.
 #include <algorithm>
 #include <set>
 
@@ -17,7 +18,7 @@
 namespace matriarch::operations {
 namespace {
 
-// A comment keeps the section of a store that was left, for the way back.
+// A comment keeps the section of the previous store, for moving back. The comment is recognized by this text.
 std::string former_mark(const std::string& section) {
   return fmt::format("# before `store move`, {}: ", section);
 }
@@ -33,7 +34,7 @@ json::object former_section(const std::string& text, const std::string& section)
 
 struct StoreFile {
   std::string path;
-  model::Result<std::string> text;  // the error: why it is not ours to write
+  model::Result<std::string> text;  // the error says why Matriarch may not edit the file
 };
 
 StoreFile store_file(const Node& node, const settings::Loaded& loaded) {
@@ -49,7 +50,7 @@ StoreFile store_file(const Node& node, const settings::Loaded& loaded) {
   }
   auto text = node_files::read_own_configuration(node.source, path);
   if (text && !node_files::without_section(node_files::with_sections(*text, {{"trial", 1}}).value_or(""), in_use))
-    return {path, std::unexpected(std::string("its YAML cannot be changed line by line"))};
+    return {path, std::unexpected(std::string("its YAML cannot be edited line by line"))};
   return {path, std::move(text)};
 }
 
@@ -72,7 +73,7 @@ std::string embedded_address(const Node& node, const StoreFile& file, json::obje
   return model::host_and_port(std::get<model::EmbeddedStoreSettings>(made.settings.store).advertise);
 }
 
-// Anybody may ask: no secrets.
+// Anyone may request this step, so it returns no secrets.
 MemberStores describe_stores(const Node& node) {
   const settings::Loaded loaded = settings::load(node.source);
   const StoreFile file = store_file(node, loaded);
@@ -94,11 +95,11 @@ void check_next_store(const Node& node, const json::object& tree) {
           "{} is not a known key; {}", complaint.path,
           complaint.right.empty() ? "see /usr/share/doc/matriarch/reference/configuration.md" : complaint.right));
     if (complaint.severity == settings::Severity::kError)
-      throw Failure(settings::to_sentence(complaint) + " (--set KEY=VALUE gives the new section a key)");
+      throw Failure(settings::to_sentence(complaint) + " (use --set KEY=VALUE to set a key in the new section)");
   }
   const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&made.settings.store);
   if (embedded != nullptr && fs::exists(embedded->data_dir) && !fs::is_empty(embedded->data_dir))
-    throw Failure(embedded->data_dir + " is left from an earlier store: move it away");
+    throw Failure(embedded->data_dir + " is left over from an earlier store: move it away");
 }
 
 // Several keys can name the servers, and one hides another.
@@ -111,7 +112,8 @@ void set_keys(json::object& section, const json::object& keys) {
   model::merge_patch(section, keys);
 }
 
-// What the operator sets counts above what this file had for that store before. Certificates of then need no secret.
+// The operator's keys override those that this file had for the store before. If those include certificates, no secret
+// is needed.
 json::object next_section(const Node& node, const settings::Loaded& loaded, const NextStore& next) {
   const std::string to = next.to, from = settings::store_section_of(loaded.raw);
   json::object section = former_section(must(store_file(node, loaded).text), to);
@@ -137,11 +139,11 @@ void add_next_store(const Node& node, const NextStore& next) {
   const auto changed =
       node_files::with_sections(node_files::without_section(text, std::string(settings::kNextStore)).value_or(text),
                                 {{settings::kNextStore, to}, {to, next_section(node, loaded, next)}});
-  if (!changed) throw Failure("no section can be appended to its file");
+  if (!changed) throw Failure("could not append a section to the configuration file");
   must(node_files::rewrite({{file.path, *changed}}));
 }
 
-// No renewal of a password would reach the one in a comment.
+// Leaves out secrets, since a rotation would not change a password in a comment.
 json::object keys_to_remember(const std::string& store, const json::value& section) {
   json::object kept;
   for (const auto& [key, value] : section.is_object() ? section.get_object() : json::object()) {
@@ -150,7 +152,7 @@ json::object keys_to_remember(const std::string& store, const json::value& secti
   return kept;
 }
 
-// The former store after a move; the next one after a rollback.
+// Removes the old store after a move, or the new one after a rollback.
 void drop_other_store(const Node& node, const KeptStore& kept) {
   const settings::Loaded loaded = settings::load(node.source);
   const std::string other = settings::store_section_of(loaded.other);
@@ -164,7 +166,9 @@ void drop_other_store(const Node& node, const KeptStore& kept) {
       before, other,
       loaded.has_moved ? former_mark(other) + model::write_json(keys_to_remember(other, loaded.other.at(other))) : "");
   if (text) text = node_files::without_section(*text, std::string(settings::kNextStore));
-  if (!text) throw Failure(fmt::format("remove {} and {} from {} by hand", other, settings::kNextStore, file.path));
+  if (!text)
+    throw Failure(fmt::format("could not edit the configuration file: remove {} and {} from {} manually", other,
+                              settings::kNextStore, file.path));
   must(node_files::rewrite({{file.path, *text}}));
 }
 

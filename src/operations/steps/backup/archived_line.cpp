@@ -5,7 +5,7 @@
 namespace matriarch::operations {
 namespace {
 
-// What a WAL file that cannot be read might hold is not promised as restorable.
+// Whatever an unreadable WAL file might hold is not reported as restorable.
 std::optional<Mark> if_readable(const std::function<std::optional<Mark>()>& find) {
   try {
     return find();
@@ -42,7 +42,8 @@ std::vector<Stretch> stretches_of(const Archive& archive, const Line& line, mode
     const auto later = beginnings.upper_bound(end);
     const auto last = if_readable([&] { return wal.last_commit(begin, end); });
     stretch.to = model::format_timestamp(std::max(last.value_or(Mark()).time, beginnings.begin()->second));
-    stretch.gap = end == reach ? "the archive lacks " + wal.file(reach) : "the cluster ran another major version";
+    stretch.gap =
+        end == reach ? "the WAL archive is missing " + wal.file(reach) : "the cluster ran another major version";
     beginnings.erase(beginnings.begin(), later);
     const auto first = end == reach ? std::nullopt : if_readable([&] { return wal.first_commit(end); });
     if (first && first->lsn < reach) beginnings[{first->lsn.value + 1}] = first->time;

@@ -1,4 +1,4 @@
-// Finds records in the archive. Pure, but for the WAL that it asks to have read.
+// Finds records in the archive. Pure, except that it calls a WalReader.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,8 @@ struct Mark {
   model::WallTime time = {};  // of a commit
   std::string name = {};      // of a restore point; the path of a tablespace
 };
-// The records of that kind which begin in the first file. The second, if any, is the next: the last may end there.
+// Returns the records of that kind which begin in the first file. The second file, if any, is the next one, in which
+// the last record may end.
 using WalReader = std::function<std::vector<Mark>(const Words& files, Mark::Kind kind)>;
 
 struct Archive {
@@ -45,7 +46,7 @@ class ArchivedLine {
   Lsn end() const { return end_; }
   std::string file(Lsn start) const { return file_at(contents(), line_, start); }
   bool has_file(Lsn start) const { return contents().wal_files.contains(file(start)); }
-  // Whether the other has all that this one has.
+  // Whether `other` has all the WAL that this line has.
   bool is_part_of(const ArchivedLine& other) const {
     return timeline_before(line_, end_) == timeline_before(other.line_, end_);
   }
@@ -103,19 +104,19 @@ class ArchivedLine {
     return found;
   }
 
-  // Whether a restore has begun a timeline between the two positions. Only there can the history leave out a span of
-  // time.
+  // Whether a restore has started a timeline between the two positions. Only at such a point can the history skip a
+  // span of time.
   bool has_restore_between(Lsn from, Lsn to) const {
     Lsn lowest{UINT64_MAX};
     for (const model::HistoryLine& entry : line_.history | std::views::reverse) {
-      if (entry.lsn > lowest) continue;  // was given up itself
+      if (entry.lsn > lowest) continue;  // that timeline was itself abandoned
       lowest = entry.lsn;
       if (entry.lsn >= from && entry.lsn <= to && !entry.reason.starts_with("no recovery target")) return true;
     }
     return false;
   }
 
-  // The first position from there on at which the cluster came back from another major version.
+  // The first position at or after `from` at which the cluster was rolled back from another major version.
   std::optional<Lsn> next_return(Lsn from) const {
     for (const model::HistoryLine& entry : line_.history) {
       const model::Timeline next = timeline_before(line_, {entry.lsn.value + 1});
@@ -137,7 +138,7 @@ class ArchivedLine {
 // The spans of time that a restore can reach along that line, the oldest first. The primary has archived up to
 // `archived`. Only the WAL at the end of each span is read.
 std::vector<Stretch> stretches_of(const Archive& archive, const Line& line, model::Lsn archived);
-// Empty: there is none since the newest backup, or it cannot be read.
+// Empty if there is no commit since the newest backup, or the WAL cannot be read.
 std::string time_of_last_commit(const Archive& archive, const Line& line);
 
 }  // namespace matriarch::operations

@@ -20,7 +20,7 @@ std::uint32_t crc_of(const std::string& bytes, std::size_t length) {
   return crc32c.checksum();
 }
 
-// A control file begins with the system's identifier, and its last field is the checksum of all before.
+// A control file begins with the system identifier, and its last field is the checksum of all fields before it.
 std::string with_system_id(std::string control, std::uint64_t system_id) {
   for (std::size_t at = sizeof system_id; at + 4 <= std::min<std::size_t>(control.size(), 512); at += 4) {
     std::uint32_t crc = crc_of(control, at);
@@ -90,7 +90,7 @@ class ArchivedWal {
     if (!failure.empty() && files.size() > 1) failure = failure_of([&] { dump({files.front()}, managers); });
     const bool is_inside_one_record = mentions(failure, "could not find a valid record after");
     if (!failure.empty() && !is_inside_one_record)
-      throw Failure(fmt::format("the archive's {} is damaged: {}", files.front(), failure));
+      throw Failure(fmt::format("archived WAL file {} is corrupt: {}", files.front(), failure));
     if (is_inside_one_record) return;
     std::ifstream records(place() / "records");
     for (std::string line; std::getline(records, line);) take(line);
@@ -108,11 +108,11 @@ class ArchivedWal {
  private:
   fs::path place() const { return scratch_->path(); }
 
-  // The tool hands WAL only to a data directory of the same system and version, and looks at nothing but its control
-  // file. Here there may be none yet, or a damaged one.
+  // The backup tool delivers WAL only to a data directory with the same system identifier and version, and checks only
+  // its control file. This member may have no data directory yet, or a damaged one.
   void prepare() {
     scratch_.emplace();
-    // Temporary files may lie in memory, so only a small share of the room is taken.
+    // Temporary files may be in memory, so only a small share of the free space is used.
     room_to_keep_ = std::min<std::uint64_t>(256U << 20U, system::free_space(place()).value_or(0) / 16);
     const auto control_in = [&](const fs::path& data) {
       return major_version_in(data) != version_
@@ -126,7 +126,7 @@ class ArchivedWal {
       control = control_in(place() / "empty");
     }
     if (control.empty())
-      throw Failure(fmt::format("the backups are of PostgreSQL {}, and {} has another version", version_,
+      throw Failure(fmt::format("the backups are from PostgreSQL {}, but {} has a different version", version_,
                                 node_.bin_dir().string()));
     fs::create_directory(place() / "global");
     must(system::write_atomically(place() / "global/pg_control", control));
@@ -136,7 +136,7 @@ class ArchivedWal {
   // pg_waldump reads files of one timeline, but knows it only by their names.
   fs::path copy_of(const std::string& file) const { return place() / ("00000001" + file.substr(8)); }
 
-  // The first ones stay for as long as there is room: a search comes back to them, and so does the scan that follows
+  // The first files are kept for as long as there is space: a search returns to them, and so does the scan that follows
   // it.
   void fetch(const Words& files) {
     for (const std::string& file : fetched_) {
@@ -178,7 +178,8 @@ class ArchivedWal {
            last->lsn >= postgres::start_of_wal_file(files.back(), segment_size_);
   }
 
-  // A file's header tells how much of it belongs to a record from before. Each page adds a header of its own.
+  // A file's header says how much of the file belongs to a record that began earlier. Each page adds a header of its
+  // own.
   std::uint64_t rest_of_record_in(const std::string& file) const {
     constexpr std::size_t kPlaceOfRest = 16;
     std::array<char, kPlaceOfRest + sizeof(std::uint32_t)> header{};
@@ -190,7 +191,7 @@ class ArchivedWal {
 
   void dump(const Words& files, const Words& managers) const {
     Words command = waldump_of(files, rest_of_record_in(files.back()));
-    // Before 15, pg_waldump takes only one.
+    // Before 15, pg_waldump takes only one resource manager.
     if (managers.size() == 1 || std::stoi(version_) >= 15) {
       for (const std::string& manager : managers) command.insert(command.end(), {"-r", manager});
     }
@@ -252,7 +253,7 @@ std::optional<Mark> parse_mark(std::string_view line, Mark::Kind kind) {
                         ? std::nullopt
                         : model::parse_timestamp(std::string(said.substr(zone - kLengthOfTime, kLengthOfTime)) + "Z");
   if (!time)
-    throw Failure("pg_waldump has printed a commit whose time cannot be read: " + std::string(said.substr(0, 80)));
+    throw Failure("could not parse the commit time in pg_waldump's output: " + std::string(said.substr(0, 80)));
   return Mark{record->lsn, *time};
 }
 

@@ -9,13 +9,13 @@ namespace matriarch::operations {
 // REQUIRES: `node` and `tool` outlive it.
 WalReader reader_of_archive(const Node& node, BackupTool& tool, const Contents& contents);
 
-// For those who read the records themselves.
+// For callers that parse the records themselves.
 struct WalDump {
-  // Each line that pg_waldump prints, in UTC, for those resource managers. The files are as for a WalReader. Lines of
-  // the second, and of other managers, may come too.
+  // Passes on each line that pg_waldump prints, in UTC, for those resource managers. The files are as for a WalReader.
+  // Lines from the second file, and of other managers, may be included.
   std::function<void(const Words& files, const Words& managers, const std::function<void(std::string_view)>& take)>
       each_line;
-  std::function<std::string(model::Lsn)> record;  // the bytes of one that begins in the files which were read last
+  std::function<std::string(model::Lsn)> record;  // the bytes of a record that begins in the files last read
 };
 // REQUIRES: `node` and `tool` outlive it.
 WalDump dump_of_archive(const Node& node, BackupTool& tool, const Contents& contents);

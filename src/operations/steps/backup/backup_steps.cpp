@@ -54,7 +54,7 @@ void enrol(const Node& node, const ToolOrder& order) {
   backup_tool(with_stanza(node, order))->enrol(false);
 }
 
-// New options are tried by a temporary file: the archiver goes on with the present one until every member has passed.
+// New options are tested with a temporary file: the archiver keeps using the current one until every member has passed.
 TriedRepository try_repository(const Node& member, const ToolOrder& order) {
   const Scratch scratch;
   Node node = with_stanza(member, order);
@@ -121,10 +121,10 @@ void await_archive(const Node& node) {
     if (std::exchange(archived, now[2]) != now[2]) wait.renew();
     wait.tell("waiting for the archiver to reach " + before[0]);
   }
-  throw Failure(fmt::format("its archiver does not get {} into the repository: see `status`", before[0]));
+  throw Failure(fmt::format("WAL file {} has not been archived to the repository: see `status`", before[0]));
 }
 
-// `primary` was described before the repository is looked at, so all that it had archived must be there.
+// `primary` was described before the repository is listed, so everything that it had archived must be there.
 Survey survey(const Node& node, const PrimaryFacts& primary) {
   const auto tool = backup_tool(node);
   Contents contents = tool->contents(primary.system_id);
@@ -146,7 +146,7 @@ Survey survey(const Node& node, const PrimaryFacts& primary) {
   for (const model::Timeline timeline : contents.timelines()) {
     if (timeline > line.timeline) foreign.push_back(timeline.value);
   }
-  // A promotion that has not heard of a foreign timeline in time takes the same number.
+  // A promotion that did not learn of a foreign timeline in time takes the same number.
   const auto first = contents.wal_files.lower_bound(fmt::format("{:08X}", line.timeline.value));
   if (!line.history.empty() && first != contents.wal_files.end() &&
       *first < postgres::wal_file_name(line.timeline, contents.start_of({line.history.back().lsn.value - 1}),
@@ -162,7 +162,7 @@ Survey survey(const Node& node, const PrimaryFacts& primary) {
           failure_of([&] { tool->require_no_successor(); })};
 }
 
-// So that nobody takes the repository over from these members, although they have taken no backup yet.
+// Keeps another cluster from taking over the repository, even though these members have taken no backup yet.
 void note_members(const Node& node, const TakeOrder& order) {
   const auto tool = backup_tool(node);
   if (const std::vector<Backup> backups = tool->stanza().backups; !backups.empty())
@@ -177,27 +177,28 @@ void end_lending(const Node& node) {
   backup_tool(node)->end_lending();
 }
 
-// Older backups expire only when this one has been found sound.
+// Older backups expire only when this one has been found usable.
 Taken take(const Node& node, const TakeOrder& order) {
   const system::Fd lock = node.lock("backup");
   const auto tool = backup_tool(node);
-  constexpr const char* kFull = "the repository is full, and `backup expire` makes room";
+  constexpr const char* kFull = "the repository is full (`backup expire` frees disk space)";
   if (tool->lacks_room()) throw Failure(kFull);
   const std::string failure = failure_of([&] { tool->take(order); });
   if (!failure.empty() && (tells_of_no_room(failure) || tool->lacks_room()))
     throw Failure(fmt::format("{}: {}", kFull, failure));
   if (!failure.empty()) throw Failure(failure);
   const std::vector<Backup> backups = tool->stanza().backups;
-  if (backups.empty()) throw Failure("pgBackRest has ended well, but the repository has no backup");
+  if (backups.empty()) throw Failure("pgBackRest reported success, but the repository has no backup");
   const Backup& taken = backups.back();
   if (!taken.lacks.empty())
-    throw Failure(fmt::format("the backup {} is of no use: {}. Take a full one", taken.label, taken.flaw()));
+    throw Failure(fmt::format("backup {} is not usable: {}. Take a full backup", taken.label, taken.flaw()));
   const std::string unexpired = failure_of([&] {
     if (taken.has_damaged_pages || !order.expires) return;
     const Retention retention = tool->retention();
     const auto now = std::chrono::time_point_cast<model::WallTime::duration>(std::chrono::system_clock::now());
     if (!retention.expires_after_backup) return;
-    // One of a timeline that a restore has given up does not lead to the present, nor does one of another version.
+    // A backup on a timeline that a restore has abandoned does not lead to the present, nor does one of another
+    // version.
     const Line line = tool->line(tool->contents(taken.system_id), taken.timeline);
     const auto serves = [&](const Backup& one) { return one.system_id == taken.system_id && is_on_the_way(line, one); };
     tool->expire(fulls_to_keep(backups, node.settings.dynamic.backup.keep, retention, now, serves));
@@ -205,18 +206,18 @@ Taken take(const Node& node, const TakeOrder& order) {
   return {taken.label, taken.type, taken.has_damaged_pages, unexpired};
 }
 
-// It also removes what a failed backup has left.
+// This also removes what a failed backup has left.
 void expire(const Node& node, const ExpireOrder& order) {
   const system::Fd lock = node.lock("backup");
   const auto tool = backup_tool(node);
   const std::vector<Backup> backups = tool->stanza().backups;
   const auto oldest = std::ranges::find(backups, order.oldest_kept, &Backup::label);
   if (oldest == backups.end() || oldest->type != "full" || !oldest->flaw().empty())
-    throw Failure(fmt::format("{} is no sound full backup any more, so nothing has expired", order.oldest_kept));
+    throw Failure(fmt::format("{} is no longer a usable full backup, so nothing was expired", order.oldest_kept));
   tool->expire(static_cast<std::size_t>(std::ranges::count(oldest, backups.end(), "full", &Backup::type)));
 }
 
-// Drops the address of a standby: whoever may ask for a routine step must not make this member connect to another host.
+// Ignores a standby's address: a caller of a routine step must not be able to make this member connect to another host.
 Taken take_from_primary(const Node& node, TakeOrder order) {
   order.lent.clear();
   return take(node, order);

@@ -9,7 +9,7 @@
 
 namespace matriarch::operations {
 
-// How a server gets WAL in a recovery. The command goes to a shell, so it has no name or path in it.
+// How a server gets WAL in a recovery. The command is run by a shell, so it contains no name or path.
 struct WalSource {
   std::string restore_command;
   Words environment;
@@ -22,20 +22,20 @@ class BackupTool {
   BackupTool& operator=(const BackupTool&) = delete;
   virtual ~BackupTool() = default;
 
-  // The repository takes the primary's system from now on. Without `was_upgraded`, one that has another is
-  // refused.
+  // Registers the primary's system identifier in the repository. Without `was_upgraded`, a repository that has another
+  // system identifier is refused.
   virtual void enrol(bool was_upgraded) = 0;
   // The same for data whose server does not run.
   virtual void enrol_stopped(const fs::path& data) = 0;
   // Returns when all that the primary has written is in the repository.
   virtual void flush_archive() = 0;
-  // Fails if the program does not know the version of this stopped data.
+  // Fails if the program does not support the PostgreSQL version of this stopped data.
   virtual void try_on(const fs::path& data, const fs::path& scratch) = 0;
 
   // On a standby: lets the member `to` read this data. The result goes into that member's TakeOrder::lent.
   virtual json::object lend(const std::string& to) = 0;
   virtual void end_lending() = 0;
-  // Takes a backup, on the primary. No older one expires by that.
+  // Takes a backup, on the primary. This expires no older backup.
   virtual void take(const TakeOrder& order) = 0;
   virtual Retention retention() = 0;
   // Keeps that many full backups. With 0, only the program's own configuration decides what expires.
@@ -44,20 +44,20 @@ class BackupTool {
   // Marks the backup as bad in the repository, and with it all that build on the same full backup.
   virtual void note_failed_trial(const Backup& backup) = 0;
 
-  // Notes with that backup which members write to the repository now, as take() does.
+  // Records in that backup's annotation which members write to the repository now, as take() does.
   virtual void note_members(const Backup& backup, const Words& members) = 0;
 
   // All that the repository has under this name. Each backup is compared with the files that it should have.
   virtual Stanza stanza() = 0;
-  // The same for one system, with its archive. It does not compare a backup again whose files look as they did when it
-  // was found whole. Whoever removes or restores one asks stanza() or has_whole() first.
+  // The same for one system identifier, with its archive. A backup that was found complete is not compared again while
+  // its files look unchanged. Before removing or restoring a backup, call stanza() or has_whole().
   virtual Contents contents(const std::string& system_id) = 0;
-  // The text of its file. Empty: there is none, as when the timeline began before the archive.
+  // The text of the timeline's history file. Empty if there is none, as when the timeline began before archiving did.
   virtual std::string history(const Contents& contents, model::Timeline timeline) = 0;
   Line line(const Contents& contents, model::Timeline timeline) {
     return {timeline, postgres::parse_history_file(history(contents, timeline))};
   }
-  // The timeline of the primary or, without one, of the last that there was. 0: there is no cluster to ask.
+  // The timeline of the primary or, without one, of the last primary. 0 if there is no cluster to ask.
   model::Timeline timeline_of(const PrimaryFacts& primary, const Contents& contents) {
     if (!primary.timeline_began.known()) return {primary.timeline};
     std::vector<Line> later;
@@ -70,21 +70,22 @@ class BackupTool {
   // The numbers of further repositories, which are configured and have no backup.
   virtual std::vector<int> idle_repositories() = 0;
 
-  // Our files in the archive, by name: where the newest system that has each keeps it.
+  // Matriarch's own files in the archive: for each name, its path under the newest system identifier that has it.
   virtual Texts notes() = 0;
   virtual std::string read_note(const std::string& place) = 0;
-  // Throws if a cluster that was made from these backups has taken the repository over. So does all that writes there.
+  // Throws if a cluster created from these backups has taken over the repository. Every method that writes does so too.
   virtual void require_no_successor() = 0;
-  // Whether it lies on a file system of this host that has no room for a WAL file.
+  // Whether the repository is on a file system of this host that has no space for a WAL file.
   virtual bool lacks_room() = 0;
 
-  // `data` tells whose WAL it is.
+  // `data` identifies the cluster whose WAL is wanted.
   virtual void fetch_wal(const std::string& name, const fs::path& data, const fs::path& to) = 0;
-  // The archive also takes files of other names, and encrypts them alike. Such a note replaces the one of its name.
+  // The archive also accepts files of other names, and encrypts them alike. Such a file replaces one of the same name.
   virtual void push_wal(const fs::path& file, const fs::path& data) = 0;
   virtual WalSource wal_source(const fs::path& data) const = 0;
-  // Restores the backup as a standby without recovery settings. Files that are right already stay, and all others in
-  // `data` go. With `tablespaces`, all of them go below it, and nothing outside the two directories is touched.
+  // Restores the backup as a standby without recovery settings. Files that are already correct stay, and all others in
+  // `data` are removed. With `tablespaces`, all tablespaces go below that directory, and nothing outside the two
+  // directories is touched.
   virtual void restore(const Backup& backup, const fs::path& data, const fs::path& tablespaces) = 0;
   // Whether the repository has all files of that backup and of those that it builds on. They are compared now.
   virtual bool has_whole(const std::string& label) = 0;

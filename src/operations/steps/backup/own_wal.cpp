@@ -6,7 +6,7 @@
 
 namespace matriarch::operations {
 
-// Files that wait to be used again have names from the future, and old content.
+// Recycled files have names from the future, and old content.
 void OwnWal::look(const Node& node) {
   *this = {};
   directory_ = node.data() / "pg_wal";
@@ -49,7 +49,7 @@ std::optional<std::string> OwnWal::history(model::Timeline timeline) const {
   return histories_.contains(timeline) ? std::optional(histories_.at(timeline)) : std::nullopt;
 }
 
-// The recovery ends in a finished file, so it never reads one that is written or used again.
+// The recovery ends in a finished file, so it never reads one that is being written or recycled.
 WalSource with_own_wal(WalSource archive, const Node& node) {
   archive.restore_command += R"( || cp "$MATRIARCH_OWN_WAL/%f" %p)";
   archive.environment.push_back("MATRIARCH_OWN_WAL=" + (node.data() / "pg_wal").string());

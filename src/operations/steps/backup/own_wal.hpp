@@ -10,10 +10,10 @@ class OwnWal {
   // Lists the finished files in pg_wal that lead to the present. A file leaves pg_wal only when it is archived, so none
   // is missed if the archive is listed after this. Throws Failure on a standby.
   void look(const Node& node);
-  // Adds those that the archive lacks.
+  // Adds the files that the archive lacks.
   void add_to(Contents& contents);
 
-  // Each is for what add_to() has added. False or nothing: ask the archive, which may have it by now.
+  // These cover only what add_to() has added. On false or nothing, ask the archive, which may have the file by now.
   bool fetch(const std::string& name, const fs::path& to) const;
   std::optional<std::string> history(model::Timeline timeline) const;
 
@@ -23,7 +23,7 @@ class OwnWal {
   std::map<model::Timeline, std::string> histories_;  // their texts
 };
 
-// What `archive` does not give, a recovery then takes from this member's pg_wal.
+// Makes a recovery fall back to this member's pg_wal for files that `archive` does not have.
 WalSource with_own_wal(WalSource archive, const Node& node);
 
 }  // namespace matriarch::operations

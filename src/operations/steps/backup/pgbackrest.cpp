@@ -33,7 +33,7 @@ class PgBackRest final : public BackupTool {
  public:
   explicit PgBackRest(const Node& node, std::optional<OwnWal> own_wal = {})
       : node_(node), stanza_(node.settings.dynamic.backup.stanza), program_(node), own_wal_(std::move(own_wal)) {
-    if (stanza_.empty()) throw Failure("this cluster has no backups yet: see `matriarch backup setup --help`");
+    if (stanza_.empty()) throw Failure("backups are not set up for this cluster: see `matriarch backup setup --help`");
   }
 
   void enrol(bool was_upgraded) override {
@@ -50,9 +50,9 @@ class PgBackRest final : public BackupTool {
     const std::string failure = failure_of([&] { program_.with_server(words); });
     if (mentions(failure, "do not match the database"))
       throw Failure(fmt::format(
-          "the repository has another cluster under the name {}: choose another place or --stanza", stanza_));
+          "stanza {} in the repository belongs to another cluster: choose another repository or --stanza", stanza_));
     if (mentions(failure, "unexpected control version"))
-      throw Failure("pgBackRest does not know this version of PostgreSQL: install a newer one");
+      throw Failure("pgBackRest does not support this version of PostgreSQL: install a newer pgBackRest");
     if (!failure.empty()) throw Failure(failure);
   }
 
@@ -77,8 +77,8 @@ class PgBackRest final : public BackupTool {
 
   void end_lending() override { operations::end_lending(node_); }
 
-  // A label must sort behind all that the repository ever had, and begins with that of its full backup. So after a
-  // newer full one was expired by hand, only another full one is taken.
+  // A label must sort after every label that the repository ever had, and begins with that of its full backup. So after
+  // a newer full backup was expired manually, only another full backup can be taken.
   void take(const TakeOrder& order) override {
     constexpr const char* kLabelIsTooEarly = "[106]";
     try {
@@ -101,7 +101,7 @@ class PgBackRest final : public BackupTool {
                            order.lent.empty() ? nullptr : watch_over_lender(text_at(order.lent, "host")));
   }
 
-  // A repository host has a configuration of its own, and the longer of the two counts.
+  // A repository host has a configuration of its own, and the longer of the two retentions applies.
   Retention retention() override {
     Retention retention;
     for (const bool is_there : {false, true}) {
@@ -124,7 +124,7 @@ class PgBackRest final : public BackupTool {
     change_repository(std::move(words));
   }
 
-  // Its error does not tell in which backup of the chain the bad file lies.
+  // The full backup is marked, since pgBackRest's error does not say which backup of the chain has the bad file.
   void note_failed_trial(const Backup& backup) override {
     change_repository(
         {"--repo=1", "--set=" + backup.full(), fmt::format("--annotation={}=failed", kTrialAnnotation), "annotate"});
@@ -159,7 +159,7 @@ class PgBackRest final : public BackupTool {
     compare_with_manifests(node_, program_, all.backups, still_whole(node_, program_, all.backups));
     if (all.systems.empty())
       throw Failure(
-          fmt::format("the repository has nothing of {}: is it mounted, and is that the stanza's name?", stanza_));
+          fmt::format("the repository has no stanza {}: is it mounted, and is the stanza name correct?", stanza_));
     Contents contents{.system_id = system_id};
     for (const System& system : all.systems) {
       if (system.id != system_id) continue;
@@ -172,7 +172,7 @@ class PgBackRest final : public BackupTool {
         contents.timelines_after_other_system.insert(*next);
     }
     if (contents.version.empty())
-      throw Failure(fmt::format("the repository has another cluster under the name {}", stanza_));
+      throw Failure(fmt::format("stanza {} in the repository belongs to another cluster", stanza_));
     std::ranges::copy_if(all.backups, std::back_inserter(contents.backups),
                          [&](const Backup& one) { return one.system_id == system_id && one.stop.known(); });
     for (const Backup& one : all.backups) {
@@ -216,7 +216,7 @@ class PgBackRest final : public BackupTool {
     };
     const std::string path = configured("repo-path");
     const auto free = system::free_space(path.empty() ? "/var/lib/pgbackrest" : path);
-    if (!free || *free >= kWalFile) return false;  // whoever reads the repository names any other trouble
+    if (!free || *free >= kWalFile) return false;  // other faults surface when the repository is read
     const std::string type = configured("repo-type");
     return configured("repo-host").empty() && (type.empty() || type == "posix" || type == "cifs");
   }
@@ -228,7 +228,7 @@ class PgBackRest final : public BackupTool {
     for (int attempt = 1;; ++attempt) {
       const std::string failure = failure_of([&] { program_.call(words, kPatienceWithRepository); });
       if (failure.empty()) return;
-      if (attempt == kAttempts) throw Failure(fmt::format("the archive's {} cannot be read: {}", name, failure));
+      if (attempt == kAttempts) throw Failure(fmt::format("could not read archived WAL file {}: {}", name, failure));
       std::this_thread::sleep_for(std::chrono::seconds(attempt));
     }
   }
@@ -259,9 +259,9 @@ class PgBackRest final : public BackupTool {
                 "--delta",
                 "--no-link-all",
                 "restore"};
-    // In the site's file, these would lead into the living server's directories, or leave databases out.
+    // If the user's file set these, they would point into the live server's directories, or leave databases out.
     words.insert(words.begin(), {"--reset-link-map", "--reset-db-include", "--reset-db-exclude"});
-    // No plan takes a backup with damaged pages unless the operator has named it. 2.60 would refuse that.
+    // A plan uses a backup with corrupt pages only if the operator has named it. pgBackRest 2.60 would refuse it.
     if (has_option("restore", "--checksum-page-error")) words.emplace_back("--no-checksum-page-error");
     if (!tablespaces.empty())
       words.insert(words.end(), {"--reset-tablespace-map", "--tablespace-map-all=" + tablespaces.string()});
@@ -279,15 +279,16 @@ class PgBackRest final : public BackupTool {
       if (program_.list({"--filter=^matriarch", fmt::format("archive/{}/{}", stanza_, system.directory)}, limit)
               .contains(mark))
         throw Failure(
-            "a cluster that was made from these backups has taken the repository over, so this one writes nothing "
-            "there. Stop it for good, or give it another with `backup setup --repo`");
+            "a cluster that was created from these backups has taken over the repository, so this cluster no longer "
+            "writes to it. Stop this cluster permanently, or give it another repository with `backup setup --repo`");
     }
     has_no_successor_ = true;
   }
 
   node_files::BackupFile own_file() const { return must(node_files::read_backup_file(node_.source.environment)); }
 
-  // pgBackRest only warns of an unknown option, and its versions differ in whether that is output or an error.
+  // pgBackRest only warns of an unknown option, and its versions differ in whether the warning goes to stdout or
+  // stderr.
   void refuse_unknown_options() const {
     std::string errors;
     const std::string output = run({"pgbackrest", "--stanza=" + stanza_, "info"},
@@ -309,7 +310,8 @@ class PgBackRest final : public BackupTool {
             {"port", std::to_string(own.port)}};
   }
 
-  // With our configuration a repository host is told all it needs; a site's own knows its members.
+  // With a generated configuration, the repository host is passed all it needs. The user's own already lists the
+  // members.
   Words with_own_options(Words words, const Words& names) const {
     if (const node_files::BackupFile file = own_file(); file.is_ours) add_options(words, "", file.options, names);
     return words;
@@ -325,11 +327,11 @@ class PgBackRest final : public BackupTool {
                                                "start-fast", "process-max"});
   }
 
-  // pgBackRest takes and expires backups only there.
+  // With a repository host, pgBackRest takes and expires backups only on that host.
   Words on_repository_host(Words words) const {
     const json::object options = own_file().options;
     if (text_at(options, "repo1-host-type") == "tls")
-      throw Failure("the repository host is reached by TLS, not by ssh: take backups there");
+      throw Failure("the repository host uses TLS instead of ssh: take backups on that host");
     const std::string user = text_at(options, "repo1-host-user");
     Words line{"ssh",
                "-oBatchMode=yes",

@@ -16,19 +16,21 @@
 namespace matriarch::operations {
 namespace {
 
-constexpr const char* kLendingPort = "8434";  // pgBackRest's own is 8432, which the site may use
+constexpr const char* kLendingPort = "8434";  // pgBackRest's default is 8432, which the user may be using
 
 const model::TlsFiles& member_tls(const Node& node) {
   const model::TlsFiles& tls = node.settings.restapi.tls;
   if (!tls.enabled() || tls.cafile.empty())
-    throw Failure("restapi has no certfile and cafile, by which the two would know each other");
+    throw Failure(
+        "a backup from a standby needs restapi.certfile and restapi.cafile, with which the members authenticate each "
+        "other");
   return tls;
 }
 
 }  // namespace
 
-// Older versions find no address in a certificate's list of hosts, and a member's name need not resolve. So the
-// server gets a certificate for this one backup, whose own name is the address.
+// Older pgBackRest versions do not match an address in a certificate's list of hosts, and a member's name need not
+// resolve. So the server gets a certificate for this one backup, whose common name is the address.
 json::object begin_lending(const Node& node, const PgBackRestProgram& program, const std::string& to) {
   end_lending(node);
   const std::string address = node.settings.restapi.connect_address.host, key = must(node_files::make_key());
@@ -84,7 +86,7 @@ Words options_for_standby(const Node& node, const json::object& lent) {
   return words;
 }
 
-// A restart of the standby's PostgreSQL ends its lending too, and a backup would wait for that for half an hour.
+// A restart of the standby's PostgreSQL also ends its TLS server, and the backup would then hang for half an hour.
 std::function<void()> watch_over_lender(const std::string& lender) {
   return [lender, seconds = 0]() mutable {
     if (++seconds % 5 != 0) return;
@@ -92,7 +94,8 @@ std::function<void()> watch_over_lender(const std::string& lender) {
       run({"pgbackrest", "server-ping", "--io-timeout=15", fmt::format("--tls-server-port={}", kLendingPort), lender});
     });
     if (!failure.empty())
-      throw Failure(fmt::format("the standby at {} has stopped lending its files: {}", lender, failure));
+      throw Failure(
+          fmt::format("pgBackRest's TLS server on the standby at {} has stopped responding: {}", lender, failure));
   };
 }
 

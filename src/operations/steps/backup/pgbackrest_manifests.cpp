@@ -13,7 +13,7 @@ std::int64_t seconds_since_1970() {
   return std::chrono::floor<std::chrono::seconds>(system::realtime()).count();
 }
 
-// To the backups that build on a flawed one.
+// Passes each backup's flaws on to the backups that build on it.
 void pass_flaws_on(std::vector<Backup>& backups) {
   std::map<std::string, std::string> lacking;
   std::set<std::string> failed;
@@ -23,7 +23,7 @@ void pass_flaws_on(std::vector<Backup>& backups) {
     backup.has_failed_trial = failed.contains(backup.full());
     for (const std::string& base : backup.needs) {
       if (backup.lacks.empty() && (!lacking.contains(base) || !lacking.at(base).empty()))
-        backup.lacks = "base, " + base;
+        backup.lacks = "prior backup " + base;
     }
   }
 }
@@ -32,7 +32,7 @@ std::string directory_of(const PgBackRestProgram& program, const std::string& la
   return fmt::format("backup/{}/{}", program.stanza(), label);
 }
 
-// To start pgBackRest costs more than to list a backup in bundles. But large lists must not all be in memory at once.
+// Starting pgBackRest costs more than listing a bundled backup. But large listings must not all be in memory at once.
 std::map<std::string, Fingerprint> fingerprints_of(const PgBackRestProgram& program, const WholeBackups& backups) {
   constexpr std::uint64_t kMostFilesInOneListing = 50'000;
   std::uint64_t files = 0;
@@ -46,7 +46,8 @@ std::map<std::string, Fingerprint> fingerprints_of(const PgBackRestProgram& prog
   return fingerprints;
 }
 
-// By names and sizes; `verify` reads the files. The listing comes last: it throws if the whole repository is away.
+// Compares names and sizes; `verify` reads the files. The listing comes last, and throws if the whole repository is
+// unavailable.
 Fingerprint compare_with_manifest(const PgBackRestProgram& program, Backup& backup) {
   const std::string directory = directory_of(program, backup.label);
   std::optional<Manifest> manifest;
@@ -73,7 +74,8 @@ WholeBackups still_whole(const Node& node, const PgBackRestProgram& program, con
   bool are_readable = false;
   const std::string trouble = failure_of([&] {
     listed = fingerprints_of(program, whole);
-    // No listing shows that files have lost their permissions, or have gone to cold storage. That begins at one end.
+    // A listing does not show that files have lost their permissions or gone to cold storage. That would affect the
+    // oldest or the newest backup first.
     are_readable = std::ranges::none_of(std::set{backups.front().label, backups.back().label}, [&](const auto& label) {
       return whole.contains(label) &&
              is_cut_off(program.read({"--repo=1", "repo-get", directory_of(program, label) + kManifest}));

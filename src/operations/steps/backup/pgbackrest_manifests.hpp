@@ -6,10 +6,10 @@
 
 namespace matriarch::operations {
 
-// Of those backups, the ones that were found whole and have not changed. Any trouble on the way only means that all
-// are compared again, which names it.
+// Those of `backups` that were found complete and have not changed since. An error here only means that all are
+// compared again, which then reports it.
 WholeBackups still_whole(const Node& node, const PgBackRestProgram& program, const std::vector<Backup>& backups);
-// Fills in what each lacks, and its tablespaces. Those in `whole` are not fetched.
+// Fills in what each backup lacks, and its tablespaces. The manifests of those in `whole` are not fetched.
 void compare_with_manifests(const Node& node, const PgBackRestProgram& program, std::vector<Backup>& backups,
                             const WholeBackups& whole);
 

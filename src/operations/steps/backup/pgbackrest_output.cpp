@@ -15,20 +15,20 @@ namespace {
 void require_decrypted(std::string_view said) {
   if (mentions(said, "CryptoError") || mentions(said, "FormatError"))
     throw Failure(
-        "the repository cannot be decrypted: its passphrase (MATRIARCHCTL_BACKUP_PASSPHRASE) is missing or wrong, or "
-        "it is not encrypted at all");
+        "could not decrypt the repository: its passphrase (MATRIARCHCTL_BACKUP_PASSPHRASE) is missing or wrong, or it "
+        "is not encrypted");
 }
 
-// pgBackRest may print warnings about its configuration before the document, as it does not know its log yet.
+// pgBackRest may print warnings about its configuration before the document, since its logging is not set up yet.
 json::value document_in(std::string_view text) {
   while (text.starts_with("P00 ")) text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
   boost::system::error_code error;
   json::parse_options options;
-  options.allow_invalid_utf8 = true;  // in the names of a site's files
+  options.allow_invalid_utf8 = true;  // in the names of the user's files
   json::value document = json::parse(text, error, {}, options);
   if (!error) return document;
-  require_decrypted(text);  // it quotes what it has made of the bytes, and not as JSON
-  throw Failure("pgBackRest has printed no JSON: " + error.message());
+  require_decrypted(text);  // pgBackRest quotes the wrongly decrypted bytes, which is invalid JSON
+  throw Failure("pgBackRest's output is not valid JSON: " + error.message());
 }
 
 Backup read_backup(const json::object& entry) {
@@ -60,11 +60,11 @@ Backup read_backup(const json::object& entry) {
 }
 
 void require_readable(const json::object& status) {
-  constexpr int kOtherError = 99;  // with which `info` ends well all the same
+  constexpr int kOtherError = 99;  // `info` still exits successfully with this status
   if (status.at("code") != kOtherError) return;
   const std::string said = text_at(status, "message");
   require_decrypted(said);
-  throw Failure("the repository cannot be read: " + postgres::one_line(said.substr(0, said.find("\nHINT"))));
+  throw Failure("could not read the repository: " + postgres::one_line(said.substr(0, said.find("\nHINT"))));
 }
 
 }  // namespace
@@ -80,7 +80,7 @@ Stanza parse_info(std::string_view text) {
         {ids[number] = json::serialize(one.at("system-id")), version, fmt::format("{}-{}", version, number)});
   }
   for (const json::value& one : info.at("backup").as_array()) {
-    // One that was taken offline has no place in the WAL.
+    // An offline backup has no LSN.
     if (one.as_object().contains("lsn"))
       stanza.backups.push_back(read_backup(one.as_object()));
     else

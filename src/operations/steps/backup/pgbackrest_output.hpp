@@ -19,11 +19,11 @@ struct Stanza {
 
 inline constexpr std::string_view kMembersAnnotation = "matriarch-members", kTrialAnnotation = "matriarch-trial";
 
-// Of `info --output=json`. Throws Failure, with the remedy, if it tells that the repository cannot be read.
+// Parses `info --output=json`. Throws Failure, with the remedy, if it says that the repository cannot be read.
 Stanza parse_info(std::string_view text);
-// Of the same, asked of all repositories: those after the first that have no backup.
+// Parses the same output for all repositories, and returns those after the first that have no backup.
 std::vector<int> parse_idle_repositories(std::string_view text);
-// Of `repo-ls --output=json`: the size of each file, and nothing for a directory.
+// From `repo-ls --output=json`: the size of each file, and nothing for a directory.
 using Listing = std::map<std::string, std::optional<std::uint64_t>>;
 Listing parse_listing(std::string_view text);
 // Stands for the names, sizes and times of the files below a directory.
@@ -33,14 +33,14 @@ struct Fingerprint {
   bool operator==(const Fingerprint&) const = default;
 };
 BOOST_DESCRIBE_STRUCT(Fingerprint, (), (files, sum))
-// Of the same text, with --recurse: by the first part of the files' paths, once `prefix` is put before them.
+// Parses the same output with --recurse. The key is the first component of `prefix` plus the file's path.
 std::map<std::string, Fingerprint> parse_fingerprints(std::string_view text, const std::string& prefix = {});
 // Adds what that listing of an archive's directory shows.
 void add_archive(const Listing& listing, const std::string& directory, Contents& contents);
-// A backup.manifest. What the backup takes from an earlier one is in that one's.
+// A backup.manifest. Files that the backup references from an earlier one are in that one's manifest.
 struct Manifest {
   std::map<std::string, std::uint64_t>
-      files;          // that it has stored, without the ending of a compression; their least size
+      files;          // the stored files, without a compression suffix, and their minimum sizes
   Words tablespaces;  // their paths
 };
 bool is_cut_off(std::string_view manifest);
@@ -52,7 +52,7 @@ std::string what_lacks(const Manifest& manifest, const Listing& listing);
 bool tells_of_bad_file(std::string_view failure);
 // Whether it has the system's code for a full disk or quota.
 bool tells_of_no_room(std::string_view failure);
-// Of `help COMMAND OPTION`: its configured values, by the repository's number. Older versions tell only the first.
+// Parses `help COMMAND OPTION`: the configured values, by repository number. Older versions print only the first.
 std::map<int, std::string> parse_configured(std::string_view help);
 
 }  // namespace matriarch::operations

@@ -12,13 +12,13 @@ Words PgBackRestProgram::command(Words words) const {
   return words;
 }
 
-// A repository that is only tried has a configuration of its own.
+// A repository that is only being tested has a configuration file of its own.
 Words PgBackRestProgram::own_environment() const {
   const std::string file = settings::variable(node_.source.environment, "PGBACKREST_CONFIG");
   return file.empty() ? Words() : Words{"PGBACKREST_CONFIG=" + file};
 }
 
-// The options keep the site's timeouts from ending a backup.
+// The options keep the user's timeouts from aborting a backup.
 Words PgBackRestProgram::environment_for_server() const {
   Words environment = own_environment();
   environment.insert(environment.end(), {"PGPASSWORD=" + node_.settings.postgresql.superuser.password,
@@ -41,7 +41,7 @@ std::string PgBackRestProgram::read(Words words, model::Milliseconds limit) cons
   const std::string failure = failure_of([&] {
     run_into(scratch.path() / "output", command(std::move(words)), {.environment = own_environment(), .limit = limit});
   });
-  if (!failure.empty()) throw Failure("the repository cannot be read: " + failure);
+  if (!failure.empty()) throw Failure("could not read the repository: " + failure);
   return must(system::read_file(scratch.path() / "output", 1U << 30U));
 }
 

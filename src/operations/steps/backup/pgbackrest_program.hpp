@@ -32,7 +32,7 @@ class PgBackRestProgram {
   std::string stanza_;
 };
 
-// Tells the progress that a line of its log shows.
+// Reports the progress that a line of pgBackRest's log shows.
 void tell_share(std::string_view line);
 // Appends those of `options` that `names` lists, each as --PREFIXNAME=VALUE.
 void add_options(Words& words, const std::string& prefix, const json::object& options, const Words& names);

@@ -8,8 +8,8 @@
 namespace matriarch::operations {
 
 std::string Backup::flaw() const {
-  if (!lacks.empty()) return "the repository lacks its " + lacks;
-  return has_damaged_pages ? "it has damaged pages" : has_failed_trial ? "it has failed a trial restore" : "";
+  if (!lacks.empty()) return "the repository is missing its " + lacks;
+  return has_damaged_pages ? "it has corrupt pages" : has_failed_trial ? "it failed a restore test" : "";
 }
 
 std::set<model::Timeline> Contents::timelines() const {
@@ -56,7 +56,7 @@ model::Timeline timeline_after(const model::HistoryLine& former, const std::vect
   return found.known() ? found : next;
 }
 
-// After a restore to before a failover, a later line of the history has the lower position, and counts.
+// After a restore to before a failover, a later line of the history has the lower position, and takes precedence.
 model::Timeline timeline_before(const Line& line, model::Lsn end) {
   model::Timeline timeline = line.timeline;
   for (auto entry = line.history.rbegin(); entry != line.history.rend() && end <= entry->lsn; ++entry)
@@ -64,7 +64,7 @@ model::Timeline timeline_before(const Line& line, model::Lsn end) {
   return timeline;
 }
 
-// The file in which a timeline begins has a copy of what came before in it.
+// The file in which a timeline begins starts with a copy of the previous timeline's part of that file.
 std::string file_at(const Contents& contents, const Line& line, model::Lsn start) {
   return postgres::wal_file_name(timeline_before(line, contents.after(start)), start, contents.segment_size);
 }

@@ -24,7 +24,7 @@ void put_access_lines(json::object& dynamic, const std::string& key, std::string
   shared[key] = json::value_from(rules_in(file));
 }
 
-// The store is ahead of the files only until the agent has written them, and their reload brings this step about again.
+// The store is ahead of the files only until the agent has written them, and their reload triggers this step again.
 void save_configuration(const Node& node) {
   const model::PostgresSettings& own = node.settings.postgresql;
   SavedConfiguration saved{
@@ -45,8 +45,8 @@ std::optional<SavedConfiguration> saved_configuration(BackupTool& tool) {
   if (found == notes.end()) return std::nullopt;
   const json::object saved = model::read_json_object(tool.read_note(found->second), 16U << 20U);
   if (model::object_at(saved, "dynamic").empty())
-    throw Failure(fmt::format("the repository's {} is damaged: move it away to begin with the backup's configuration",
-                              found->second));
+    throw Failure(fmt::format(
+        "{} in the repository is corrupt: move it away to use the configuration in the backup instead", found->second));
   return decode<SavedConfiguration>(saved);
 }
 

@@ -23,7 +23,7 @@ WholeBackups read_whole_backups(const Node& node, std::int64_t now) {
   return backups;
 }
 
-// A file that cannot be replaced must not stay: it may have a backup that was just found damaged.
+// A file that cannot be replaced must be removed: it may list a backup that was just found damaged.
 void write_whole_backups(const Node& node, const WholeBackups& backups) {
   if (node.run_directory.empty()) return;
   const fs::path file = node.run_directory / kWholeBackupsFile;

@@ -1,7 +1,8 @@
-// Which backups this member has found whole, so that a look at the repository need not fetch every manifest again.
+// The backups that this member has found complete, so that inspecting the repository need not fetch every manifest
+// again.
 //
-// A backup's files never change. So what its manifest has shown holds for as long as they are listed with the same
-// names, sizes and times. Damage that shows in none of those is why an entry lasts only a day.
+// A backup's files never change. So the result of comparing them with its manifest holds for as long as they are listed
+// with the same names, sizes and times. Some damage changes none of those, so an entry lasts only a day.
 #pragma once
 
 #include "operations/steps/backup/pgbackrest_output.hpp"

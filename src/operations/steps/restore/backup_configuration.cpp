@@ -11,7 +11,7 @@ constexpr const char *kMainFile = "postgresql.conf", *kBaseFile = "postgresql.ba
                      *kAutoFile = "postgresql.auto.conf";
 constexpr const char* kPreloaded = "shared_preload_libraries";
 
-// Settings that a new cluster does not take over: they would win over the node's own, or lead to the former cluster.
+// Settings that a new cluster does not inherit: they would override the node's own, or point to the former cluster.
 constexpr std::array kOfFormerHost{"archive_mode",
                                    "archive_command",
                                    "archive_library",
@@ -55,7 +55,7 @@ void start_trial(ServerTrial& trial, bool is_new_cluster) {
   }
 }
 
-// Leaves all settings out, and lets them in again one by one. Returns a warning for each with which no server starts.
+// Removes all settings, and adds them back one by one. Returns a warning for each that keeps the server from starting.
 Words leave_out_what_fails(std::vector<FileOfBackup>& files, const std::function<void()>& start) {
   for (FileOfBackup& file : files) {
     file.left_out = postgres::settings_in(file.text);
@@ -65,7 +65,7 @@ Words leave_out_what_fails(std::vector<FileOfBackup>& files, const std::function
   Words warnings;
   for (FileOfBackup& file : files) {
     for (const std::string& name : postgres::settings_in(file.text)) {
-      tell_progress("trying the backup's setting " + name);
+      tell_progress("testing the backup's setting " + name);
       file.left_out.erase(name);
       file.write();
       const std::string failure = failure_of(start);
@@ -73,7 +73,7 @@ Words leave_out_what_fails(std::vector<FileOfBackup>& files, const std::function
       file.left_out.insert(name);
       file.write();
       warnings.push_back(
-          fmt::format("{} of the backup's {} is left out. {}", name, file.path.filename().string(), failure));
+          fmt::format("{} from the backup's {} was omitted. {}", name, file.path.filename().string(), failure));
     }
   }
   return warnings;
@@ -96,7 +96,7 @@ std::string libraries_of_backup(const fs::path& data) {
 
 void set_configuration_aside(const fs::path& data) {
   must(postgres::restore_config_backups({data, data, "postgresql", ""}));
-  remove_ours(data / kConfigurationOfBackup);  // of the recovery that had made that cluster
+  remove_ours(data / kConfigurationOfBackup);  // left by the recovery that created the former cluster
   fs::create_directory(data / kConfigurationOfBackup, data);
   for (const std::string file : {kMainFile, kBaseFile, kAutoFile}) {
     fs::remove(data / (file + ".backup"));
@@ -107,7 +107,7 @@ void set_configuration_aside(const fs::path& data) {
 Words take_over_configuration(const Node& node, bool is_new_cluster) {
   const fs::path originals = node.data() / kConfigurationOfBackup;
   const postgres::ConfigPaths paths = node.config_paths();
-  // The agent includes the site's postgresql.conf under another name.
+  // The agent includes the user's postgresql.conf under another name.
   std::string base = postgres::read_config(originals / (fs::exists(originals / kBaseFile) ? kBaseFile : kMainFile));
   if (postgres::is_rendered(base)) base.clear();
   std::vector<FileOfBackup> files;

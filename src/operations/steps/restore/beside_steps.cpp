@@ -1,4 +1,4 @@
-// Recoveries beside the cluster: for the operator, and on trial.
+// Recoveries to a temporary instance: for `restore --beside`, and for a restore test.
 #include "model/shell_word.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/restore/beside.hpp"
@@ -8,7 +8,7 @@
 namespace matriarch::operations {
 namespace {
 
-// It marks a directory as that of `restore --beside`, and names the tablespaces that the replay may create elsewhere.
+// This file marks a directory of `restore --beside`, and lists the tablespaces that the replay may create elsewhere.
 constexpr const char* kNoteOfBeside = "matriarch.beside";
 
 // REQUIRES: the plan's tablespaces are free.
@@ -17,7 +17,7 @@ void mark_as_ours(const fs::path& home, const RecoveryPlan& plan) {
   must(system::write_atomically(home / kNoteOfBeside, json::serialize(encode(written(plan)))));
 }
 
-// A tablespace that the member has dropped since is made again where it was, outside of `home`.
+// A tablespace that the member has since dropped is recreated at its original location, outside `home`.
 std::vector<fs::path> made_elsewhere(const Node& node, const fs::path& home) {
   if (!fs::exists(home / kNoteOfBeside)) return {};
   const auto plan = decode<WrittenPlan>(read_json_file(home / kNoteOfBeside).as_object());
@@ -43,7 +43,7 @@ void remove_copy(const Node& node, const fs::path& home) {
 
 // The recovery is ended, because a paused one keeps the locks of open transactions, such as the DROP TABLE.
 Reached recover_beside(Recovery& recovery, PrivateServer& server) {
-  // For whoever starts it by hand.
+  // In case the user starts the instance manually.
   must(postgres::append_lines(server.data / "postgresql.conf", {}));
   must(postgres::append_lines(server.data / "postgresql.auto.conf",
                               {"archive_mode = off", "max_logical_replication_workers = 0"}));
@@ -58,7 +58,7 @@ void require_fit_for_socket(const fs::path& home) {
   const auto is_odd = [](unsigned char c) { return c < ' ' || c == ',' || c == '\\'; };
   if (home.native().size() > kLongest || std::ranges::any_of(home.native(), is_odd))
     throw Failure(fmt::format(
-        "{} cannot hold a server's socket: name a directory of at most {} bytes, without commas and backslashes",
+        "{} cannot be used as a socket directory: choose a path of at most {} bytes, without commas or backslashes",
         home.string(), kLongest));
 }
 
@@ -77,7 +77,8 @@ void fetch_for_trial(Recovery& recovery, const fs::path& data, const fs::path& t
   const std::string& label = recovery.plan().backup.label;
   const auto require_listed = [&] {
     if (std::ranges::count(recovery.tool().stanza().backups, label, &Backup::label) == 0)
-      throw Failure("the repository has no backup " + label + " any more: is it mounted, or has that one expired?");
+      throw Failure("backup " + label +
+                    " is no longer in the repository: is the repository mounted, or has the backup expired?");
   };
   for (int attempt = 1;; ++attempt) {
     try {
@@ -122,9 +123,10 @@ Reached verify(const Node& node, const Aim& aim) {
   if (!is_damaged) throw Failure(failure);
   const std::string unnoted = failure_of([&] { recovery.tool().note_failed_trial(backup); });
   throw Failure(fmt::format(
-      "the backup {} is damaged{}: take a full one.\n{}", backup.label,
-      unnoted.empty() ? ", and counts no more"
-                      : ", and the repository takes no note of that, so remove it with `pgbackrest expire --set`",
+      "backup {} is corrupt{}: take a full backup.\n{}", backup.label,
+      unnoted.empty()
+          ? ", and has been marked as unusable"
+          : ", and could not be marked as unusable in the repository, so remove it with `pgbackrest expire --set`",
       failure));
 }
 
@@ -132,7 +134,7 @@ Reached verify(const Node& node, const Aim& aim) {
 
 PrivateServer recover_into(const Node& node, Recovery& recovery, const fs::path& home) {
   require_fit_for_socket(home);
-  if (fs::exists(home) && !fs::is_empty(home)) throw Failure(home.string() + " is not empty: name a new directory");
+  if (fs::exists(home) && !fs::is_empty(home)) throw Failure(home.string() + " is not empty: choose a new directory");
   if ((home / "").string().starts_with((node.data() / "").string()))
     throw Failure(home.string() + " is inside the data directory");
   recovery.require_free_tablespaces(true);
@@ -158,7 +160,7 @@ bool is_beside_directory(const fs::path& home) {
 KeptData remove_beside(const Node& node, const Aim& aim) {
   const fs::path home = real_path(aim.directory);
   if (!is_beside_directory(home) || real_path(home / "data") == node.data())
-    throw Failure(home.string() + " is not marked as a directory of `restore --beside`, and stays");
+    throw Failure(home.string() + " was not removed, because it is not marked as a directory of `restore --beside`");
   remove_copy(node, home);
   std::error_code stays;
   fs::remove(home, stays);

@@ -1,4 +1,4 @@
-// What `create` asks of a repository before there is a node, and the recovery of `create --from-backup`.
+// What `create` needs from a repository before there is a node, and the recovery of `create --from-backup`.
 #include "model/json_fields.hpp"
 #include "model/timestamp.hpp"
 #include "node_files/backup_repository.hpp"
@@ -21,11 +21,12 @@ void require_tool_for_version(const Node& node, BackupTool& tool) {
   run_initdb(node.bin_dir(), scratch.path() / "data");
   const std::string failure = failure_of([&] { tool.try_on(scratch.path() / "data", scratch.path() / "repository"); });
   if (!failure.empty())
-    throw Failure(fmt::format("pgBackRest does not know PostgreSQL {}: install a newer one ({})",
+    throw Failure(fmt::format("pgBackRest does not support PostgreSQL {}: install a newer pgBackRest ({})",
                               major_version_in(scratch.path() / "data"), first_line(failure)));
 }
 
-// The system that the target lies in, if the repository has a backup: "system_id", "version", and its last "members".
+// The database system that contains the target, if the repository has a backup: "system_id", "version", and its last
+// "members".
 json::object look(const Node& node, const json::object& arguments) {
   const auto tool = backup_tool(node);
   const Stanza stanza = tool->stanza();
@@ -41,7 +42,8 @@ json::object look(const Node& node, const json::object& arguments) {
     if (!one.members.empty()) members = one.members;
   }
   const auto system = std::ranges::find(stanza.systems, chosen->system_id, &System::id);
-  if (system == stanza.systems.end()) throw Failure("the repository does not tell which system its backups are of");
+  if (system == stanza.systems.end())
+    throw Failure("the repository does not record the system identifier of its backups");
   const json::object dynamic = saved_configuration(*tool).value_or(SavedConfiguration()).dynamic;
   return {{"system_id", system->id},
           {"restored_to", text_at(model::object_at(dynamic, "matriarch"), "restored_to")},
@@ -60,20 +62,20 @@ json::value ends_of(const Contents& contents) {
 json::object plan_first(const Node& node, const json::object& arguments) {
   Recovery recovery(node, decode<Aim>(arguments));
   if (const std::string failure = failure_of([&] { recovery.plan(); }); !failure.empty()) {
-    require_tool_for_version(node, recovery.tool());  // then that is the cause
+    require_tool_for_version(node, recovery.tool());  // an unsupported version would be the real cause
     throw Failure(failure);
   }
   recovery.require_free_tablespaces(false, node.data() / node_files::kRecoveredData);
   return {{"plan", encode(written(recovery.plan()))}, {"ends", ends_of(recovery.archive().contents)}};
 }
 
-// What an earlier attempt has fetched is used again. What it has replayed into a newer tablespace is not.
+// Reuses what an earlier attempt has fetched, but not what it has replayed into a newer tablespace.
 void fetch_once_more(Recovery& recovery, const fs::path& data) {
   const RecoveryPlan& plan = recovery.plan();
   for (const auto& [link, place] : links_of(data)) {
     const auto is_it = [&place = place](const std::string& path) { return real_path(path) == place; };
     if (std::ranges::any_of(plan.backup.tablespaces, is_it)) continue;
-    // Without the mark nobody has looked whose files are there.
+    // Without the mark, it was never checked whose files are in the tablespace.
     for (const fs::path& directory : directories_of_version(place, plan.version)) {
       if (fs::exists(data / kTablespacesWereFree)) remove_ours(directory);
     }
@@ -84,7 +86,7 @@ void fetch_once_more(Recovery& recovery, const fs::path& data) {
   must(system::write_atomically(data / kTablespacesWereFree, ""));
 }
 
-// The file has postgresql.authentication of the node that is to be made.
+// The file has postgresql.authentication of the node that is being created.
 Node with_logins(Node node, const std::string& file) {
   const json::value logins = read_json_file(file, 1U << 16U);
   const auto login_of = [&](const char* role) {
@@ -98,7 +100,8 @@ Node with_logins(Node node, const std::string& file) {
   return node;
 }
 
-// Leaves it in the data directory, for the operator. The agent would take the backup's own file for this cluster's.
+// Leaves the former configuration in the data directory, for the operator. The backup's own file is renamed, since the
+// agent would take it for this cluster's.
 SavedConfiguration former_configuration(const std::optional<SavedConfiguration>& saved, const fs::path& data) {
   if (const fs::path cached = data / "patroni.dynamic.json"; fs::exists(cached))
     fs::rename(cached, data / node_files::kFormerConfiguration);
@@ -114,7 +117,7 @@ SavedConfiguration former_configuration(const std::optional<SavedConfiguration>&
 int succeed(Node node, const SavedConfiguration& former, const fs::path& data, bool was_upgraded) {
   const json::object& backups = model::object_at(model::object_at(former.dynamic, "matriarch"), "backup");
   const int known = model::field_at<int>(backups, "generation");
-  node.settings.dynamic.backup.generation = -1;  // of no cluster, so that no mark is meant for us
+  node.settings.dynamic.backup.generation = -1;  // belongs to no cluster, so that no successor mark applies
   const auto tool = backup_tool(node);
   if (was_upgraded) tool->enrol_stopped(data);
   return take_repository_over(*tool, data, known);
@@ -141,8 +144,8 @@ json::object recover(const Node& host, const json::object& arguments) {
     require_locales(server);
     if (!is_drill && ends_of(recovery.tool().contents(control.system_id.text)) != arguments.at("ends"))
       throw Failure(
-          "the archive has grown during the recovery, so a server of that cluster still runs: stop it for good, or use "
-          "--drill");
+          "the WAL archive has grown during the recovery, so a server of the original cluster is still running: stop "
+          "it permanently, or use --drill");
     UseOfData use{.serves_cluster = true, .is_new_cluster = true, .original_lives = is_drill};
     if (saved) use.former_roles = saved->own_roles;
     const model::PostgresSettings& own = node.settings.postgresql;
@@ -155,7 +158,8 @@ json::object recover(const Node& host, const json::object& arguments) {
   const SavedConfiguration former = former_configuration(saved, server.data);
   if (!saved)
     warnings.emplace_back(
-        "the repository has no configuration, so that of the backup's day is used: repeat any later change of pg_hba");
+        "the repository has no saved configuration, so the one in the backup is used: repeat any later changes to "
+        "pg_hba");
   Node recovered = node;
   recovered.settings.postgresql.data_dir = server.data;
   const Scratch scratch;
@@ -178,9 +182,9 @@ json::object adopt(const Node& node, const json::object& /*arguments*/) {
   const bool has_moved_control_file = fs::exists(node.data() / "global/pg_control");
   if (!fs::exists(recovered) && has_moved_control_file) return {};
   if (!fs::exists(recovered))
-    throw Failure("nothing has been recovered here: run `create --from-backup` on a host without a node");
+    throw Failure("no recovered data was found here: run `create --from-backup` on a host without a node");
   if (!has_moved_control_file && control_of(node.bin_dir(), recovered).cluster_state != "shut down")
-    throw Failure("the recovery in " + recovered.string() + " has not ended");
+    throw Failure("the recovery in " + recovered.string() + " has not finished");
   fs::remove(recovered / kTablespacesWereFree);
   fs::permissions(node.data(), fs::status(recovered).permissions());
   move_entries(recovered, node.data(), [](const fs::path&) { return true; });
@@ -195,7 +199,7 @@ json::object run_step_of_first_node(std::string_view name, const Node& node, con
        {std::pair("look", &look), {"plan", &plan_first}, {"recover", &recover}, {"adopt", &adopt}}) {
     if (name == its_name) return step(node, arguments);
   }
-  throw Failure("there is no such step");
+  throw Failure("unknown step");
 }
 
 }  // namespace matriarch::operations

@@ -17,8 +17,8 @@ using model::object_at;
 
 constexpr const char* kLibraries = "shared_preload_libraries";
 
-// The former lines may name the former hosts, or other roles. These have new passwords, and need to get in from hosts
-// that nobody knows yet.
+// The former lines may name the former hosts, or other roles. The cluster's own roles have new passwords, and must be
+// able to connect from hosts that are not known yet.
 constexpr std::array kLinesOfOwnRoles{"local all postgres peer", "local replication replicator scram-sha-256",
                                       "hostssl replication replicator all scram-sha-256",
                                       "hostssl all rewinder all scram-sha-256"};
@@ -30,7 +30,7 @@ bool is_portable(std::string_view key) {
          key == "pg_ctl_timeout" || key == "basebackup" || key == "rewind";
 }
 
-// Any other may have a worker that reaches the living cluster. The jobs of pg_cron are made inactive.
+// Any other library may have a worker that reaches the live cluster. The jobs of pg_cron are deactivated.
 bool is_for_drills(std::string_view library) {
   constexpr std::array<std::string_view, 11> kQuiet{
       "auth_delay",     "auto_explain",       "passwordcheck",   "pg_cron",
@@ -48,7 +48,7 @@ Words erase_keys(json::object& section, const std::function<bool(const std::stri
   return gone;
 }
 
-// What was true of the lost cluster's members and moment, or is measured anew.
+// Drops what applied only to the lost cluster's members and state, or is measured again.
 void drop_state(json::object& dynamic, bool is_drill) {
   for (const char* key : {"pause", "standby_cluster", "slots", "permanent_slots", "permanent_replication_slots"})
     dynamic.erase(key);
@@ -67,8 +67,10 @@ void drop_what_is_of_hosts(json::object& shared, Inheritance& result) {
   Words gone = erase_keys(shared, [](const std::string& key) { return !is_portable(key); });
   std::erase_if(gone, [&](const std::string& key) { return of_backups.contains(key); });
   if (!gone.empty())
-    result.left_to_do.push_back(fmt::format(
-        "Install what these keys of postgresql named, and set them again with `edit-config`: {}", joined(gone, ", ")));
+    result.left_to_do.push_back(
+        fmt::format("Install the programs and files that these keys of `postgresql` referred to, and set the keys "
+                    "again with `edit-config`: {}",
+                    joined(gone, ", ")));
   for (auto& entry : shared) {
     if (entry.key().starts_with("parameters") && entry.value().is_object())
       erase_keys(entry.value().get_object(), [](const std::string& name) {
@@ -82,7 +84,8 @@ void keep_quiet_libraries(json::object& parameters, Inheritance& result) {
   if (others.empty()) return;
   parameters[kLibraries] = joined(kept, ",");
   result.warnings.push_back(
-      fmt::format("a drill does not load {}, whose workers might reach other servers", joined(others, ", ")));
+      fmt::format("a --drill cluster does not load {}, whose background workers might connect to other servers",
+                  joined(others, ", ")));
 }
 
 json::array with_own_roles(const json::array& lines) {
@@ -93,8 +96,8 @@ json::array with_own_roles(const json::array& lines) {
   return all;
 }
 
-// Leaves out each parameter with which no server starts here. If it is pg_hba that keeps it from starting, nobody but
-// the cluster's own roles gets in.
+// Omits each parameter that keeps the server from starting here. If pg_hba is the cause, only the cluster's own roles
+// are admitted.
 void keep_what_starts(Node node, json::object& shared, Inheritance& result) {
   model::PostgresSettings& own = node.settings.postgresql;
   ServerTrial trial(node, node.bin_dir());
@@ -109,35 +112,38 @@ void keep_what_starts(Node node, json::object& shared, Inheritance& result) {
   if (const std::string why = failure(); !why.empty()) {
     erase_keys(shared, [](const std::string& key) { return key.starts_with("pg_hba"); });
     own.pg_hba = json::value_to<Words>(shared["pg_hba"] = with_own_roles({}));
-    result.warnings.push_back("the former pg_hba is left out. " + why);
+    result.warnings.push_back("the previous pg_hba was omitted. " + why);
   }
   for (const auto& entry : parameters) {
     const std::string name = entry.key();
-    tell_progress("trying the former setting " + name);
+    tell_progress("testing the previous setting " + name);
     own.parameters[name] = model::comparison_text(entry.value());
     const std::string why = failure();
     if (why.empty()) continue;
     own.parameters.erase(name);
     model::make_section(shared, "parameters").erase(name);
-    result.warnings.push_back(fmt::format("{} is left out. {}", name, why));
-    result.left_to_do.push_back(fmt::format("Mend what {0} needs, and set it again: edit-config -p {0}=...", name));
+    result.warnings.push_back(fmt::format("{} was omitted. {}", name, why));
+    result.left_to_do.push_back(
+        fmt::format("Fix the problem with {0}, and set it again: edit-config -p {0}=...", name));
   }
 }
 
 Words left_to_do_for(const SavedConfiguration& former) {
   Words steps;
   if (model::to_boolean(model::value_at(former.dynamic, "synchronous_mode_strict")).value_or(false))
-    steps.emplace_back("Let a standby join: the cluster is in strict mode, so commits wait until then");
+    steps.emplace_back("Add a standby: the cluster is in strict mode, so commits block until one has joined");
   for (const model::Router& router : model::routers_in(former.dynamic))
-    steps.push_back(fmt::format("In place of {}: matriarch route {}", router.host_name(), router.route_words()));
+    steps.push_back(
+        fmt::format("Replace the router on {}: matriarch route {}", router.host_name(), router.route_words()));
   if (!former.vip.empty())
-    steps.push_back(fmt::format("If {} is still meant to follow the primary, set matriarch.vip.address", former.vip));
+    steps.push_back(
+        fmt::format("If the virtual IP {} should still follow the primary, set matriarch.vip.address", former.vip));
   Words slots;
   for (const auto& entry : object_at(former.dynamic, "slots")) slots.emplace_back(entry.key());
   if (!slots.empty())
-    steps.push_back(fmt::format("Synchronise the consumers of these slots anew, and make them permanent again: {}",
+    steps.push_back(fmt::format("Resynchronize the consumers of these slots, and make the slots permanent again: {}",
                                 joined(slots, ", ")));
-  steps.emplace_back("Give clients the new addresses and authority: matriarch dsn");
+  steps.emplace_back("Give clients the new addresses and CA certificate: matriarch dsn");
   return steps;
 }
 
@@ -183,7 +189,8 @@ Inheritance inherit(const Node& node, const SavedConfiguration& former, bool is_
   }
   keep_what_starts(node, shared, result);
   if (shared.at("pg_hba") == with_own_roles({}) && !shared.contains("pg_hba_primary"))
-    result.left_to_do.emplace_back("Let your applications in with `hba add`: only the cluster's own roles get in");
+    result.left_to_do.emplace_back(
+        "Allow your applications to connect with `hba add`: pg_hba admits only the cluster's internal roles");
   return result;
 }
 

@@ -1,4 +1,4 @@
-// What a cluster that is made from backups takes over of the lost one's shared configuration. Everything throws
+// What a cluster created from backups inherits from the lost cluster's dynamic configuration. Everything throws
 // Failure.
 #pragma once
 
@@ -6,20 +6,20 @@
 
 namespace matriarch::operations {
 
-// What the backup in `data` has itself, which is as old as that. REQUIRES: its configuration files were set aside.
+// The configuration inside the backup in `data`, which is as old as the backup. REQUIRES: its files were set aside.
 SavedConfiguration configuration_in_backup(const fs::path& data);
 
-// A value of shared_preload_libraries, by whether a drill may load each.
+// The libraries of shared_preload_libraries, split by whether a --drill cluster may load them.
 struct Libraries {
   Words quiet, others;
 };
 Libraries libraries_in(const std::string& named);
 
 struct Inheritance {
-  json::object patch;  // of the shared configuration that `create` would give it
+  json::object patch;  // of the dynamic configuration that `create` would write
   Words warnings, left_to_do;
 };
-// The node has the recovered data. A server is tried with it, so that nothing is taken with which none starts here.
+// The node has the recovered data. A server is test-started, so that nothing is inherited that keeps it from starting.
 Inheritance inherit(const Node& node, const SavedConfiguration& former, bool is_drill);
 
 }  // namespace matriarch::operations

@@ -6,13 +6,13 @@
 namespace matriarch::operations {
 namespace {
 
-// Without those whose DROP was interrupted.
+// Excludes databases whose DROP was interrupted.
 Words databases_of(const PrivateServer& server) {
   return ask_column(server.login(), "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2");
 }
 
-// In one transaction, and without the site's event triggers, which may need another search_path, or a library. Before
-// 17 no setting keeps those of ENABLE ALWAYS from firing; but ALTER EVENT TRIGGER fires none.
+// Runs `work` in one transaction, without the user's event triggers, which may need another search_path or a library.
+// Before 17 no setting keeps ENABLE ALWAYS triggers from firing, but ALTER EVENT TRIGGER itself fires none.
 void without_triggers(const PrivateServer& server, const std::string& database,
                       const std::function<void(Session&)>& work) {
   Session session(server.login(database));
@@ -25,7 +25,8 @@ SELECT quote_ident(evtname), CASE evtenabled WHEN 'A' THEN 'ALWAYS' ELSE 'REPLIC
   session.ask("COMMIT");
 }
 
-// Gives the cluster's own roles today's passwords and expiries. They may have been made or changed since the target.
+// Gives the cluster's own roles their current passwords and expiry times. They may have been created or changed since
+// the target.
 void make_own_roles(const Node& node, Session& session, const Texts& expiries) {
   const model::PostgresSettings& own = node.settings.postgresql;
   const auto deadline = postgres::deadline_in(std::chrono::minutes(1));
@@ -51,16 +52,16 @@ bool make_database_of_agent(const PrivateServer& server, const std::string& name
   return !statements.empty();
 }
 
-// A publisher does not send again what its subscriber has confirmed since the target, and nothing would show the gap.
-// The catalog is shared, so this needs no login to their databases, and fires no trigger.
+// A publisher does not resend what its subscriber has acknowledged since the target, and nothing would show the gap.
+// The catalog is shared, so this needs no connection to the subscriptions' databases, and fires no trigger.
 Words disable_subscriptions(const PrivateServer& server) {
   const Words names = ask_column(server.login(), R"(UPDATE pg_subscription SET subenabled = false;
 SELECT format('%I in %s', subname, datname) FROM pg_subscription JOIN pg_database ON subdbid = pg_database.oid ORDER BY datname, subname)");
   if (names.empty()) return {};
-  return {fmt::format(
-      "these subscriptions are disabled: {}. Their publishers do not send again what had arrived after the target: "
-      "copy their tables anew, or ENABLE them if nothing had",
-      fmt::join(names, ", "))};
+  return {
+      fmt::format("these subscriptions have been disabled: {}. Their publishers will not resend changes that arrived "
+                  "after the target: copy their tables again, or ENABLE them if no changes had arrived",
+                  fmt::join(names, ", "))};
 }
 
 // Keeps this copy from the original's slots. DROP SUBSCRIPTION would drop the slot of that name at the publisher, and
@@ -76,9 +77,9 @@ void cut_subscriptions_off(const PrivateServer& server) {
         "pg_subscription_rel WHERE srsubstate <> 'r')");
 }
 
-// Takes the passwords from the roles that a former cluster had for itself, its routers or an import: whoever has the
-// lost hosts knows them. A restore can go back to a time when these roles were in use. Without a primary, nobody has
-// told which routers there are today.
+// Removes the passwords of the roles that a former cluster had for itself, its routers or an import, since anyone with
+// the lost hosts knows them. A restore can go back to a time when these roles were in use. Without a primary, the
+// current routers are not known.
 Words lock_former_logins(const Node& node, const PrivateServer& server, const UseOfData& use) {
   Words former =
       ask_column(server.login(),
@@ -95,23 +96,25 @@ SELECT rolname FROM pg_authid WHERE rolpassword IS NOT NULL AND (rolname IN (SEL
   Session session(server.login());
   for (const std::string& role : former)
     session.ask(fmt::format("ALTER ROLE {} PASSWORD NULL", session.connection().identifier(role)));
-  return {fmt::format("the former cluster's own roles have no password any more: {}", fmt::join(former, ", "))};
+  return {fmt::format("the passwords of the former cluster's internal roles have been removed: {}",
+                      fmt::join(former, ", "))};
 }
 
-// Only an older repository does not tell whether the lost cluster logged in as this superuser.
+// Only an older repository does not record whether the lost cluster connected as this superuser.
 Words review_superuser(const PrivateServer& server, const UseOfData& use) {
   if (!use.former_roles.empty() || server.user == "postgres" || server.user == "matriarch") return {};
-  return {fmt::format("the superuser {} keeps its password, which the lost hosts may have", server.user)};
+  return {fmt::format("superuser {} keeps its password, which may be stored on the lost hosts", server.user)};
 }
 
-// A wrapper without a handler reads and writes no foreign table, and file_fdw reaches a server only by a program. The
-// functions that make connections get a body that refuses; to drop them would take along the views that call them.
+// A wrapper without a handler reads and writes no foreign table, and file_fdw reaches a server only through a program.
+// The functions that open connections get a body that raises an error: dropping them would also drop the views that
+// call them.
 constexpr const char* kCutConnectionsOff = R"(
 SELECT format('ALTER FOREIGN DATA WRAPPER %I NO HANDLER', fdwname) FROM pg_foreign_data_wrapper
 WHERE fdwhandler <> 0 AND (fdwname <> 'file_fdw' OR EXISTS (SELECT FROM pg_foreign_table, unnest(ftoptions) o WHERE o ~ '^program='))
 UNION ALL SELECT format($$CREATE EXTENSION IF NOT EXISTS plpgsql; UPDATE pg_proc SET probin = NULL,
   prolang = (SELECT oid FROM pg_language WHERE lanname = 'plpgsql'), prosrc = %L WHERE oid = %s$$,
-  $$BEGIN RAISE EXCEPTION 'a drill reaches no other server'; END$$, oid) FROM pg_proc
+  $$BEGIN RAISE EXCEPTION 'connections to other servers are disabled in this restored copy'; END$$, oid) FROM pg_proc
 WHERE probin IS NOT NULL AND prosrc IN ('dblink_connect', 'dblink_record', 'dblink_exec', 'http_request'))";
 
 // Job by job, because older versions of pg_cron have no setting that stops them all.
@@ -137,9 +140,9 @@ void cut_foreign_servers_off(const PrivateServer& server) {
 void require_locales(const PrivateServer& server) {
   for (const std::string& database : databases_of(server)) {
     const std::string failure = failure_of([&] { ask(server.login(database), "SELECT"); });
-    // Whatever else one database may have, it must not keep the others from being recovered.
+    // No other problem with one database may keep the others from being recovered.
     if (mentions(failure, "locale"))
-      throw Failure(fmt::format("this host lacks the locale of the database {}: {}", database, failure));
+      throw Failure(fmt::format("the locale of database {} is not installed on this host: {}", database, failure));
   }
 }
 
@@ -149,7 +152,7 @@ void read_every_row(const PrivateServer& server) {
   for (const std::string& database : databases_of(server)) {
     tell_progress("reading every row of " + database);
     Session session(server.login(database));
-    // Nobody else would ever release their locks.
+    // Nothing else would ever release the locks of prepared transactions.
     for (const std::string& name :
          session.ask_column("SELECT gid FROM pg_prepared_xacts WHERE database = current_database()"))
       session.ask("ROLLBACK PREPARED " + sql_literal(name));
@@ -158,7 +161,7 @@ void read_every_row(const PrivateServer& server) {
       const std::string failure = failure_of(
           [&] { session.ask(fmt::format("SELECT count(ROW(t.*)::text) FROM ONLY {} t", table), kLongestStep); });
       if (failure.empty()) continue;
-      const std::string says = fmt::format("the table {} of {} cannot be read: {}", table, database, failure);
+      const std::string says = fmt::format("could not read table {} in database {}: {}", table, database, failure);
       const auto has = [&](const char* words) { return mentions(failure, words); };
       if (has("invalid page") || has("could not read block") || has("could not open file")) throw DamagedBackup(says);
       throw Failure(says);
@@ -172,21 +175,23 @@ Words make_ours(const Node& node, const PrivateServer& server, const UseOfData& 
     warnings.clear();
     cut_subscriptions_off(server);
   }
-  // Another copy runs with settings under which no job does.
+  // A temporary instance does not need this: it runs with settings under which no job starts.
   if (use.original_lives && use.serves_cluster) deactivate_cron_jobs(server);
   if (use.original_lives && use.serves_cluster) cut_foreign_servers_off(server);
   if (!use.serves_cluster) return warnings;
-  // pg_rewind's rights are those of one database.
+  // pg_rewind's privileges are granted per database.
   const std::string& own = node.settings.postgresql.database;
   const std::string roleless = failure_of([&] {
     if (make_database_of_agent(server, own))
-      warnings.push_back(
-          fmt::format("the database {} did not exist then, and is made empty: the agent logs in there", own));
+      warnings.push_back(fmt::format(
+          "database {} did not exist at the target, and was created empty because the agent connects to it", own));
     without_triggers(server, has(databases_of(server), own) ? own : "template1",
                      [&](Session& session) { make_own_roles(node, session, use.expiries); });
   });
   if (!roleless.empty() && use.is_new_cluster) throw Failure(roleless);
-  if (!roleless.empty()) warnings.push_back("the cluster's own roles are as they were at the target: " + roleless);
+  if (!roleless.empty())
+    warnings.push_back("could not update the cluster's internal roles, which remain as they were at the target: " +
+                       roleless);
   std::ranges::copy(lock_former_logins(node, server, use), std::back_inserter(warnings));
   if (use.is_new_cluster) std::ranges::copy(review_superuser(server, use), std::back_inserter(warnings));
   return warnings;

@@ -1,5 +1,5 @@
-// Recovered data is somebody else's server until it is made ours: its triggers, jobs and subscriptions point at a
-// world that lives on, or is gone. All of this can be repeated, and throws Failure.
+// Adapts recovered data to its new use: its triggers, jobs and subscriptions refer to systems that may still be live,
+// or may be gone. All of this can be repeated, and throws Failure.
 #pragma once
 
 #include "operations/steps/server/private_server.hpp"
@@ -7,16 +7,16 @@
 namespace matriarch::operations {
 
 struct UseOfData {
-  bool serves_cluster = false;  // it gets the roles of the node's file
+  bool serves_cluster = false;  // it gets the roles in the node's configuration file
   bool is_new_cluster = false;  // with roles and a pg_hba.conf of its own
-  bool original_lives = false;  // nothing that is done in it may reach the original's slots
-  Texts expiries = {};          // today's, of the cluster's own roles and its routers'
+  bool original_lives = false;  // so nothing done in the copy may affect the original's slots
+  Texts expiries = {};          // the current ones, of the cluster's own roles and its routers'
   Words former_roles = {};      // the lost cluster's own
 };
 // REQUIRES: the server is promoted, and runs no apply worker. Returns warnings for the operator.
 Words make_ours(const Node& node, const PrivateServer& server, const UseOfData& use);
 
-// Foreign tables and dblink reach no other server any more.
+// Keeps foreign tables and dblink from reaching other servers.
 void cut_foreign_servers_off(const PrivateServer& server);
 
 // Throws if this host lacks the locale of a database.

@@ -32,8 +32,8 @@ constexpr int kAttemptsAtDamagedFile = 5;
 // Inside the data directory, which may be a mount point.
 constexpr const char *kRestoring = ".restoring", *kLinksOfBefore = ".restoring-links";
 
-// A recovering server's log, as it grows. Only that tells a pause at the end from one for a limit that is too low, and
-// a long record from a file that does not come.
+// Follows a recovering server's log. Only the log distinguishes a pause at the end from a pause for a limit that is too
+// low, and a long record from a file that does not arrive.
 class RecoveryLog {
  public:
   explicit RecoveryLog(const PrivateServer& server) : server_(server) {}
@@ -52,12 +52,12 @@ class RecoveryLog {
     }
   }
 
-  // Why it will not get on; empty: it may.
+  // Why the recovery cannot make progress; empty if it may.
   std::string obstacle() const {
     if (fetches_.contains(newest_) && fetches_.at(newest_) > kAttemptsAtDamagedFile && !complaint_.empty())
-      return fmt::format("the archive's {} is damaged: {}", newest_, complaint_);
+      return fmt::format("archived WAL file {} is corrupt: {}", newest_, complaint_);
     if (failing_since_ && Clock::now() > *failing_since_ + kPatienceWithArchive)
-      return fmt::format("no WAL has come for {} minutes{}: {}", kPatienceWithArchive.count(),
+      return fmt::format("no WAL has been received for {} minutes{}: {}", kPatienceWithArchive.count(),
                          newest_.empty() ? "" : " after " + newest_, failure_);
     return {};
   }
@@ -112,7 +112,7 @@ bool raise_limits(const model::ControlData& control, Texts& settings) {
 }
 
 // Gives a member that has lost its configuration files those of the backup. postgresql.auto.conf is moved last: until
-// it is there, a step that is repeated begins this again.
+// it is there, a repeated step starts this again.
 void take_over_files(const Node& node, const fs::path& fetched) {
   Node there = node;
   there.work_elsewhere = node.work();
@@ -161,7 +161,7 @@ Recovery::Recovery(const Node& node, Aim aim, std::unique_ptr<BackupTool> tool)
 
 const Archive& Recovery::archive() {
   if (archive_) return *archive_;
-  tell_progress("looking at the repository");
+  tell_progress("inspecting the repository");
   Archive archive{.contents = tool_->contents(aim_.system_id)};
   archive.present = tool_->timeline_of(aim_, archive.contents);
   if (aim_.segment_size != 0) archive.contents.segment_size = aim_.segment_size;
@@ -179,7 +179,7 @@ const Archive& Recovery::archive() {
 const RecoveryPlan& Recovery::plan() {
   if (plan_) return *plan_;
   RecoveryPlan plan = plan_recovery(archive(), aim_);
-  // The choice may rest on an earlier look. If that no longer holds, all backups are compared again.
+  // The choice may rest on a cached comparison. If that no longer holds, all backups are compared again.
   if (!tool_->has_whole(plan.backup.label)) {
     tool_->stanza();
     archive_.reset();
@@ -190,7 +190,7 @@ const RecoveryPlan& Recovery::plan() {
   return plan_.emplace(std::move(plan));
 }
 
-// The replay takes each path as it was written, and whatever it finds there for its own files.
+// The replay uses each path as it was recorded, and treats whatever it finds there as its own files.
 void Recovery::require_free_tablespaces(bool moves_those_of_backup, const fs::path& replaced) {
   std::set<fs::path> own;
   if (!replaced.empty()) {
@@ -199,20 +199,20 @@ void Recovery::require_free_tablespaces(bool moves_those_of_backup, const fs::pa
   const auto require_free = [&](const std::string& place, const std::string& which) {
     const auto there = directories_of_version(place, plan().version);
     if (there.empty() || own.contains(real_path(place))) return;
-    throw Failure(
-        fmt::format("the tablespace in {} {} the backup {}, and a recovery on this host would overwrite {}. If a "
-                    "server has these files, use `create --from-backup` on another host{}. If they are left from lost "
-                    "data, an earlier drill or attempt, move that directory away",
-                    place, which, plan().backup.label, there.front().string(),
-                    moves_those_of_backup ? ", with --drill; for later times, take a backup" : ""));
+    throw Failure(fmt::format(
+        "the tablespace in {} {} backup {}, and a recovery on this host would overwrite {}. If a server is using these "
+        "files, run `create --from-backup` on another host{}. If they are left over from lost data, or from an earlier "
+        "test or attempt, move that directory away",
+        place, which, plan().backup.label, there.front().string(),
+        moves_those_of_backup ? " with --drill; to be able to restore later times here, take a new backup" : ""));
   };
   for (const std::string& place : moves_those_of_backup ? Words() : plan().backup.tablespaces)
-    require_free(place, "is in");
+    require_free(place, "is part of");
   for (const std::string& place : plan().new_tablespaces) {
     require_free(place, "is newer than");
     if (::access(place.c_str(), W_OK) != 0)
-      throw Failure(
-          fmt::format("the recovery creates a tablespace in {}: make that directory, for PostgreSQL's user", place));
+      throw Failure(fmt::format(
+          "the recovery will create a tablespace in {}: create that directory, writable by PostgreSQL's user", place));
   }
 }
 
@@ -220,9 +220,9 @@ void Recovery::fetch_by(const std::function<void()>& work) {
   const std::string failure = failure_of(work), &spare = plan().spare_backup;
   if (failure.empty()) return;
   if (!tells_of_bad_file(failure)) throw Failure(failure);
-  throw DamagedBackup(fmt::format("{}\nA file of the backup {} is missing or damaged. {}", failure, plan().backup.label,
-                                  spare.empty() ? "No older full backup leads to that target"
-                                                : "To recover from the next sound one: --backup " + spare));
+  throw DamagedBackup(fmt::format("{}\nA file of backup {} is missing or corrupt. {}", failure, plan().backup.label,
+                                  spare.empty() ? "No older full backup can reach that target"
+                                                : "To recover from the previous usable backup: --backup " + spare));
 }
 
 void Recovery::fetch(const fs::path& data, const fs::path& tablespaces) {
@@ -251,7 +251,7 @@ Texts Recovery::settings_for(const PrivateServer& server, bool keeps_wal) {
                  {"archive_command", ""},
                  {"default_transaction_read_only", "on"},
                  {"autovacuum", "off"},
-                 {"cron.database_name", "template1"},  // no job is there
+                 {"cron.database_name", "template1"},  // which has no jobs
                  {"timescaledb.max_background_workers", "0"}};
   if (planned.last_record.known())
     settings["recovery_target_lsn"] = model::format_lsn(planned.last_record);
@@ -259,12 +259,13 @@ Texts Recovery::settings_for(const PrivateServer& server, bool keeps_wal) {
     settings["recovery_target"] = "immediate";
   const auto version = model::parse_integer(major_version_in(server.data));
   if (version >= 15) settings["archive_library"] = "";
-  if (version >= 17) settings["event_triggers"] = "off";  // one on logins would write, or keep us out where it cannot
+  // a login trigger would write, or block our connection if it cannot
+  if (version >= 17) settings["event_triggers"] = "off";
   for (const auto& [name, value] : aim_.settings) {
     if (name.starts_with("max_") || name.starts_with("wal_") || name.starts_with("track_"))
       settings.emplace(name, value);
   }
-  // What the data was written with must not be lost at the promotion.
+  // The settings that the data was written with must not be lost at the promotion.
   for (const auto& [name, value] : control_of(server.bin_dir, server.data).settings) {
     if (!name.starts_with("max_")) settings.emplace(name, value);
   }
@@ -294,9 +295,9 @@ void Recovery::replay(PrivateServer& server, bool keeps_wal) {
     const bool is_gone = has_ended(process, std::chrono::milliseconds(100));
     log.read_on();
     if (log.has_stopped && !is_gone && is_at_end(server)) return;
-    failure = Clock::now() > deadline ? "it has not ended within a week" : log.obstacle();
+    failure = Clock::now() > deadline ? "it did not finish within a week" : log.obstacle();
     if (const std::uint64_t free = must(system::free_space(server.data)); free < room_for_others)
-      failure = fmt::format("it would fill the disk, which has only {} MB left: make room", free >> 20U);
+      failure = fmt::format("it would fill the disk, which has only {} MB left: free some disk space", free >> 20U);
     tell_progress(log.progress());
     if (!failure.empty() || (!is_gone && !log.needs_higher_limits)) continue;
     // The control file has the higher limits by now.
@@ -309,7 +310,7 @@ void Recovery::replay(PrivateServer& server, bool keeps_wal) {
     if (failure.empty()) process = launch();
   }
   server.stop("immediate");
-  throw Failure("the recovery has not reached its end: " + failure);
+  throw Failure("the recovery did not reach its target: " + failure);
 }
 
 Words Recovery::ask_as_superuser(PrivateServer& server, const std::string& sql) const {
@@ -323,7 +324,7 @@ Words Recovery::ask_as_superuser(PrivateServer& server, const std::string& sql) 
   }
 }
 
-// A server that could not take connections at the end does not pause there.
+// A server that could not accept connections at the end does not pause there.
 bool Recovery::is_at_end(PrivateServer& server) {
   Words stands;
   const std::string silence = failure_of([&] {
@@ -331,11 +332,13 @@ bool Recovery::is_at_end(PrivateServer& server) {
         server,
         R"(SELECT CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() ELSE true END, pg_last_wal_replay_lsn())");
   });
-  // A refusal that will pass is worded as in "the database system is starting up". Any other is final.
+  // A temporary refusal is worded like "the database system is starting up". Any other is final.
   if (mentions(silence, "FATAL:") && !mentions(silence, "the database system is"))
-    throw Failure(fmt::format(
-        "the recovered server refuses our login{}: {}",
-        lacks_role(silence) && aim_.timeline == 0 ? "; name a superuser of that data with --superuser" : "", silence));
+    throw Failure(fmt::format("could not connect to the recovered server{}: {}",
+                              lacks_role(silence) && aim_.timeline == 0
+                                  ? " (specify a superuser that exists in the backup with --superuser)"
+                                  : "",
+                              silence));
   const RecoveryPlan& planned = plan();
   const std::string log = server.end_of_log();
   const auto told = log.rfind("recovery stopping");
@@ -344,13 +347,14 @@ bool Recovery::is_at_end(PrivateServer& server) {
   const auto words = postgres::split(std::string_view(log).substr(told, log.find('\n', told) - told), '"');
   const model::Lsn last_record = words.size() > 1 ? model::parse_lsn(words[1]).value_or(model::Lsn{}) : model::Lsn{};
   if (last_record != planned.last_record || model::parse_lsn(stands[1]) < planned.backup.stop)
-    throw Failure(fmt::format("the recovery stands at {}, which is not the planned end: {}", stands[1], words[0]));
+    throw Failure(fmt::format("the recovery stopped at {}, which is not the planned target: {}", stands[1], words[0]));
   return true;
 }
 
 void Recovery::promote(PrivateServer& server) {
   if (ask_as_superuser(server, "SELECT pg_is_in_recovery()").at(0) == "t") {
-    // PostgreSQL takes the first number for which it finds no history, also where the archive has failed to answer.
+    // PostgreSQL takes the first timeline number for which it finds no history, even if the archive has merely failed
+    // to respond.
     std::vector<fs::path> stand_ins;
     for (auto number = plan().line.timeline.value + 1; number <= plan().highest_number.value; ++number) {
       const fs::path file = server.data / "pg_wal" / postgres::history_file_name({number});
@@ -361,7 +365,7 @@ void Recovery::promote(PrivateServer& server) {
     ask(server.login(),
         major_version_in(server.data) == "12" ? "SELECT pg_wal_replay_resume()" : "SELECT pg_promote(false)");
     for (auto wait = waiting(1h, 20ms); ask_one(server.login(), "SELECT pg_is_in_recovery()") == "t";) {
-      if (!wait.again()) throw Failure("the recovery does not end: " + last_lines(server.end_of_log(), 4));
+      if (!wait.again()) throw Failure("the promotion did not complete: " + last_lines(server.end_of_log(), 4));
     }
     for (const fs::path& file : stand_ins) fs::remove(file);
   }
@@ -371,7 +375,8 @@ Words Recovery::finish(PrivateServer& server, const UseOfData& use) {
   promote(server);
   Words warnings = make_ours(node_, server, use);
   if (is_like_drill) cut_foreign_servers_off(server);
-  // By this commit a later recovery knows when the timeline began. Standbys need its first file from the archive.
+  // This commit tells a later recovery when the timeline began. Standbys need the timeline's first file from the
+  // archive.
   ask(server.login(), "SELECT txid_current()");
   ask(server.login(), "SELECT pg_switch_wal()");
   return warnings;
@@ -389,16 +394,16 @@ void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup) 
   }
   move_server_state(data, scratch);
   if (!fs::exists(scratch / "PG_VERSION") && !fs::exists(scratch / "backup.manifest"))
-    remove_ours(scratch);  // it would not be taken for a data directory
+    remove_ours(scratch);  // pgBackRest would not recognize it as a data directory
   const std::string failure = failure_of([&] {
     tool.restore(backup, scratch, {});
-    // Replay would take what lies in a newer tablespace for its own files.
+    // Replay would treat the contents of a newer tablespace as its own files.
     remove_tablespaces(before, scratch);
     if (is_anchored(data / "pg_wal")) remove_wal(data / "pg_wal");
   });
   move_server_state(scratch, data);
   if (failure.empty()) postgres::forget_tablespaces(data);
-  // A member whose disk was emptied has no files of today.
+  // A member whose disk was wiped has no current configuration files.
   if (failure.empty() && !fs::exists(data / "postgresql.auto.conf")) take_over_files(node, scratch);
   give_up_restoring(node);
   if (!failure.empty()) throw Failure(failure);
@@ -409,19 +414,20 @@ bool has_beginning_of(model::Timeline timeline, BackupTool& tool, const Contents
   const auto has_branch_on = [&](model::Timeline one) {
     return contents.wal_files.contains(postgres::wal_file_name(one, parents.back().lsn, contents.segment_size));
   };
-  // For the file in which it branches off, PostgreSQL would take the former timeline's, and replay all of that.
+  // For the file in which the timeline branches off, PostgreSQL would use the former timeline's, and replay all of it.
   return !parents.empty() && (!has_branch_on(parents.back().timeline) || has_branch_on(timeline));
 }
 
 void put_on_timeline(const Node& node, BackupTool& tool, const Contents& contents, const std::string& backup,
                      model::Timeline timeline) {
   const auto found = std::ranges::find(contents.backups, backup, &Backup::label);
-  if (found == contents.backups.end()) throw Failure("the repository lacks the backup " + backup);
+  if (found == contents.backups.end()) throw Failure("the repository does not have backup " + backup);
   const model::Timeline own = found->timeline;
   if (timeline <= own) return;
   if (!has_beginning_of(timeline, tool, contents))
-    throw Failure(fmt::format("the repository lacks the beginning of timeline {}: `status` tells if the archiver fails",
-                              timeline));
+    throw Failure(fmt::format(
+        "the repository is missing the first WAL of timeline {}: `status` shows whether archiving is failing",
+        timeline));
   must(postgres::keep_history_file(node.data(), timeline, tool.history(contents, timeline)));
   for (model::Timeline between{own.value + 1}; between < timeline; ++between.value) {
     if (const std::string text = tool.history(contents, between); !text.empty())

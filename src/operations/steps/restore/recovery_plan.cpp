@@ -15,13 +15,13 @@ std::string time_text(WallTime time) {
   return model::format_timestamp(time, {}, ' ');
 }
 
-// One timeline with its history, as a way to the target.
+// One timeline with its history, as a path to the target.
 class Way : public ArchivedLine {
  public:
   Way(const Archive& archive, Line line, const RecoveryTarget& target)
       : ArchivedLine(archive, std::move(line)), target_(&target) {}
 
-  // The backups that may be used on this way, the oldest first.
+  // The backups that may be used on this path, the oldest first.
   std::vector<Backup> backups() const {
     std::vector<Backup> fit = contents().backups;
     std::erase_if(fit, [&](const Backup& one) {
@@ -39,12 +39,11 @@ class Way : public ArchivedLine {
     }
     for (const Backup& one : contents().backups | std::views::reverse) {
       if (!is_on_the_way(line_, one) || !precedes(one) || one.flaw().empty()) continue;
-      throw Failure(
-          fmt::format("the backup {} would be needed, but {}{}", one.label, one.flaw(),
-                      one.lacks.empty() ? fmt::format(". To use it all the same: --backup {}", one.label) : ""));
+      throw Failure(fmt::format("backup {} would be needed, but {}{}", one.label, one.flaw(),
+                                one.lacks.empty() ? fmt::format(". To use it anyway: --backup {}", one.label) : ""));
     }
     if (fit.empty())
-      throw Failure(fmt::format("the repository has no backup{} that leads to timeline {}: see `backup list`",
+      throw Failure(fmt::format("the repository has no backup{} that can reach timeline {}: see `backup list`",
                                 target_->of_backup.empty() ? "" : " " + target_->of_backup, timeline()));
     throw Failure(fmt::format("{} is before the {} backup, which ended at {} ({})", target_->value,
                               target_->of_backup.empty() ? "oldest" : "named", time_text(fit.front().ended),
@@ -55,17 +54,17 @@ class Way : public ArchivedLine {
   [[noreturn]] void refuse(const Backup& backup, Lsn reach) const {
     if (reach < backup.stop)
       throw Failure(
-          fmt::format("the archive lacks {}, without which the backup {} is of no use: name an earlier target",
+          fmt::format("the WAL archive is missing {}, without which backup {} is unusable: choose an earlier target",
                       file(reach), backup.label));
     const auto commit = last_commit(backup.start, reach);
     const std::string instead =
-        fmt::format("{}To go as far as it leads: --to {}",
-                    commit ? "The last commit before that is of " + time_text(commit->time) + ". " : "", reach);
+        fmt::format("{}To recover as far as possible: --to {}",
+                    commit ? "The last commit before that was at " + time_text(commit->time) + ". " : "", reach);
     if (reach < end_)
-      throw Failure(fmt::format("the archive lacks {}, which is needed after the backup {}. {}", file(reach),
+      throw Failure(fmt::format("the WAL archive is missing {}, which is needed after backup {}. {}", file(reach),
                                 backup.label, instead));
-    throw BeyondArchive(fmt::format("the archive ends before {}, and may lack commits up to {}. {}", file(reach),
-                                    target_->value, instead));
+    throw BeyondArchive(fmt::format("the WAL archive ends before {}, and may be missing commits up to {}. {}",
+                                    file(reach), target_->value, instead));
   }
 
   RecoveryPlan plan(const Backup& backup, const std::optional<Mark>& last_record) const {
@@ -73,10 +72,10 @@ class Way : public ArchivedLine {
     if (last_record && last_record->lsn >= backup.stop) plan.last_record = last_record->lsn;
     if (const auto commit = last_commit(backup.stop, {plan.last_record.value + 1})) plan.last_commit = commit->time;
     if (backup.has_damaged_pages)
-      plan.remarks.emplace_back("That backup has damaged pages, and the data will have them too.");
+      plan.remarks.emplace_back("That backup has corrupt pages, and the restored data will have them too.");
     for (const Backup& one : contents().backups) {
       if (one.stop > backup.stop && one.stop <= plan.last_record && is_on_the_way(line_, one) && !one.flaw().empty())
-        plan.remarks.push_back(fmt::format("It passes over the newer backup {}: {}.", one.label, one.flaw()));
+        plan.remarks.push_back(fmt::format("The newer backup {} is skipped: {}.", one.label, one.flaw()));
       if (one.full() != backup.full() && one.stop < backup.stop && one.flaw().empty() && is_on_the_way(line_, one) &&
           reach_from(contents(), line_, one.start) >= backup.stop)
         plan.spare_backup = one.label;
@@ -84,7 +83,8 @@ class Way : public ArchivedLine {
     return plan;
   }
 
-  // With every record that begins before `position`, as far as the file with its last byte has them whole.
+  // Includes every record that begins before `position` and is complete within the file that has the last byte before
+  // it.
   RecoveryPlan up_to(Lsn position) const {
     const Backup backup = newest_backup([&](const Backup& one) { return one.stop <= position; });
     if (const Lsn reach = reach_from(contents(), line_, backup.start); reach < position) refuse(backup, reach);
@@ -96,7 +96,7 @@ class Way : public ArchivedLine {
   const RecoveryTarget* target_;
 };
 
-// Where a time lies on one way.
+// Where a time lies on one path.
 struct Place {
   Place(Way on, WallTime time)
       : way(std::move(on)),
@@ -137,7 +137,7 @@ class Planner {
   Planner(const Archive& archive, const RecoveryTarget& target) : archive_(archive), target_(target) {
     std::vector<Way> all;
     for (const Line& line : archive.lines) {
-      // One above the cluster's own is somebody else's.
+      // A timeline above the cluster's own belongs to another cluster.
       if (archive.present.value == 0 || line.timeline <= archive.present) all.emplace_back(archive, line, target);
     }
     for (const Way& way : all) {
@@ -167,8 +167,8 @@ class Planner {
     if (archive_.present.value != 0 || target_.on_timeline != 0) return plan;
     for (const Way& other : branches_) {
       if (other.timeline() != plan.line.timeline)
-        plan.remarks.push_back(
-            fmt::format("It leaves out {}. For that one: --timeline {}", describe(other), other.timeline()));
+        plan.remarks.push_back(fmt::format("It does not use {}. To recover along that timeline: --timeline {}",
+                                           describe(other), other.timeline()));
     }
     return plan;
   }
@@ -184,13 +184,13 @@ class Planner {
   std::string describe(const Way& way) const {
     const auto commit = way.last_commit(oldest(), way.end());
     return fmt::format("timeline {}{}", way.timeline(),
-                       commit ? ", whose last commit is of " + time_text(commit->time) : "");
+                       commit ? ", whose last commit was at " + time_text(commit->time) : "");
   }
 
   [[noreturn]] void ask_for_timeline(const std::string& why, const Way& one, const Way& other) const {
-    throw Failure(
-        fmt::format("{}, as when somebody has tried a restore with archiving on. Choose with --timeline:\n  {}\n  {}",
-                    why, describe(one), describe(other)));
+    throw Failure(fmt::format(
+        "{}, which can happen after a test restore with archiving enabled. Choose one with --timeline:\n  {}\n  {}",
+        why, describe(one), describe(other)));
   }
 
   Way chosen_way() const {
@@ -203,10 +203,10 @@ class Planner {
     return way_of(named);
   }
 
-  // A failover or restore begins its timeline when the one before has ended. Two that were written to at the same time
-  // are of two clusters, and only the operator knows which is the real one.
+  // A failover or restore starts its timeline when the previous one has ended. Two timelines that were written to at
+  // the same time belong to two clusters, and only the operator knows which is the real one.
   Way newest_way() const {
-    if (branches_.empty()) throw Failure("the repository has no WAL of this cluster");
+    if (branches_.empty()) throw Failure("the repository has no WAL for this cluster");
     const Way& newest = branches_.back();
     for (const Way& other : branches_) {
       if (&other == &newest) continue;
@@ -214,7 +214,7 @@ class Planner {
       const auto its_last = other.last_commit(fork, other.end());
       const auto our_first = its_last ? newest.first_commit(fork) : std::nullopt;
       if (its_last && (!our_first || its_last->time > our_first->time))
-        ask_for_timeline("two servers have archived at the same time", other, newest);
+        ask_for_timeline("two servers archived WAL at the same time", other, newest);
     }
     return newest;
   }
@@ -243,22 +243,22 @@ class Planner {
     for (const Way& other : branches_) {
       if (other.timeline() != way.timeline() && find_on(other, std::max(oldest(), fork_of(way.line(), other.line()))))
         throw Failure(
-            fmt::format("the restore point '{0}' is not on timeline {1}, but on {2}. To go there: --timeline {2}",
+            fmt::format("restore point '{0}' is on timeline {2}, not on timeline {1}. To recover to it: --timeline {2}",
                         target_.value, way.timeline(), other.timeline()));
     }
-    throw Failure(
-        fmt::format("the archive has no restore point named '{}'. A time is written as in '2030-05-29 14:32:00+02'",
-                    target_.value));
+    throw Failure(fmt::format(
+        "the WAL archive has no restore point named '{}'. If you meant a time, write it as in '2030-05-29 14:32:00+02'",
+        target_.value));
   }
 
-  // An upgrade begins another system, and its rollback returns to this one as it was before.
+  // An upgrade starts a new system identifier, and its rollback returns to this one as it was before.
   void refuse_other_system(WallTime after, WallTime time) const {
     const auto is_between = [&](WallTime ended) { return after < ended && ended <= time; };
     if (target_.of_backup.empty() && std::ranges::any_of(archive_.contents.ends_of_other_systems_backups, is_between))
-      throw Failure(fmt::format(
-          "at {} the cluster ran another major version of PostgreSQL. For that data, use `create --from-backup --drill "
-          "--to` on a host that has those programs",
-          target_.value));
+      throw Failure(
+          fmt::format("at {} the cluster ran another major version of PostgreSQL. To recover that data, use `create "
+                      "--from-backup --drill --to` on a host that has that version installed",
+                      target_.value));
   }
 
   // The other system may have no backup, and no record tells when the upgrade began.
@@ -268,8 +268,8 @@ class Planner {
     const auto returned = line.next_return(end);
     if (!returned || time <= plan.last_commit.value_or(plan.backup.ended) || line.last_commit(end, *returned)) return;
     throw Failure(
-        fmt::format("at {} the cluster may have run another major version of PostgreSQL: see `backup list`. For the "
-                    "data from before that upgrade: --to {}",
+        fmt::format("at {} the cluster may have run another major version of PostgreSQL: see `backup list`. To recover "
+                    "the data from before that upgrade: --to {}",
                     target_.value, end));
   }
 
@@ -282,7 +282,8 @@ class Planner {
     return plan;
   }
 
-  // Between the last commit that a restore has kept and the first after it lies the time of what it gave up.
+  // The time between the last commit that a restore has kept and the first commit after it belongs to the timeline that
+  // the restore abandoned.
   RecoveryPlan to_time(const Way& way, WallTime time) const {
     const auto has_backup = [&](const Way& one) {
       return std::ranges::any_of(one.backups(), [&](const Backup& backup) { return backup.ended <= time; });
@@ -301,18 +302,18 @@ class Planner {
         best = std::move(place);
     }
     if (!best) return (own ? *own : Place(way, time)).plan();
-    // It has ended, so nothing more will come.
+    // That timeline has ended, so no more WAL will come.
     const bool has_ended = !best->is_passed && best->reach >= best->way.end();
     best->is_passed = best->is_passed || has_ended;
     RecoveryPlan plan = best->plan();
-    plan.remarks.push_back(fmt::format("An earlier restore had given that timeline up{}.",
-                                       has_ended ? ", and the archive has no later commit of it" : ""));
+    plan.remarks.push_back(fmt::format("That timeline was abandoned by an earlier restore{}.",
+                                       has_ended ? ", and the archive has no later commit on it" : ""));
     return plan;
   }
 
   const Archive& archive_;
   const RecoveryTarget& target_;
-  std::vector<Way> branches_;  // the ways that no other continues, the oldest first
+  std::vector<Way> branches_;  // the paths that no other continues, the oldest first
 };
 
 }  // namespace
@@ -323,8 +324,8 @@ std::string RecoveryPlan::says() const {
                               : fmt::format("{}, {}", last_record,
                                             last_commit ? "with the last commit at " + time_text(*last_commit)
                                                         : "with no commit after the backup");
-  return fmt::format("The recovery takes the backup {} and timeline {}, up to {}.{}{}", backup.label, line.timeline,
-                     end, remarks.empty() ? "" : "\n", fmt::join(remarks, "\n"));
+  return fmt::format("The recovery uses backup {} and timeline {}, up to {}.{}{}", backup.label, line.timeline, end,
+                     remarks.empty() ? "" : "\n", fmt::join(remarks, "\n"));
 }
 
 RecoveryPlan plan_recovery(const Archive& archive, const RecoveryTarget& target) {
@@ -336,7 +337,7 @@ Backup backup_for_standby(const Archive& archive) {
   const Way way = Planner(archive, present).way_of(archive.present);
   Backup backup = way.newest_backup([](const Backup&) { return true; });
   if (const std::string gap = gap_after(archive.contents, way.line(), backup); !gap.empty())
-    throw Failure(fmt::format("the archive lacks {}, which is needed after the backup {}", gap, backup.label));
+    throw Failure(fmt::format("the WAL archive is missing {}, which is needed after backup {}", gap, backup.label));
   return backup;
 }
 

@@ -1,8 +1,8 @@
-// Which backup, which timeline and which end a recovery takes. Pure, but for the WAL that it asks to have read.
+// Which backup, timeline and end a recovery uses. Pure, except that it calls a WalReader.
 //
-// The end is always one record of WAL, or the backup's own end. PostgreSQL's own targets would not do: for a time it
-// replays up to the next commit, which may be that of the DROP DATABASE, and for the rest it cannot tell the end of an
-// archive from its failure.
+// The end is always one WAL record, or the backup's own end. PostgreSQL's own targets are not enough: for a time, it
+// replays up to the next commit, which may be that of the DROP DATABASE, and for the other targets it cannot tell the
+// end of an archive from its failure.
 #pragma once
 
 #include "operations/steps/backup/archived_line.hpp"
@@ -16,7 +16,7 @@ struct RecoveryPlan {
   std::optional<model::WallTime> last_commit;
   model::Timeline highest_number;  // a new timeline gets one above it
   Words remarks = {};
-  std::string spare_backup = {};  // an older, sound one that leads there too, and shares no file with it
+  std::string spare_backup = {};  // an older, usable backup that also reaches the target, and shares no file
   std::string version = {};
   Words new_tablespaces = {};
 
@@ -29,9 +29,9 @@ struct BeyondArchive : Failure {
   using Failure::Failure;
 };
 
-// Throws Failure, with what else could be asked for.
+// Throws Failure, with a suggestion for another target.
 RecoveryPlan plan_recovery(const Archive& archive, const RecoveryTarget& target);
-// The backup for a standby of the timeline `archive.present`, which goes on by streaming. Reads no WAL.
+// The backup for a standby on the timeline `archive.present`, which then continues by streaming. Reads no WAL.
 Backup backup_for_standby(const Archive& archive);
 // The paths of the tablespaces that the plan's replay creates. Reads all the WAL of that replay.
 Words tablespaces_made_by(const Archive& archive, const RecoveryPlan& plan);

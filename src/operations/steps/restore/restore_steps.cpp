@@ -1,4 +1,4 @@
-// The plan of a recovery, and a recovery in the cluster's place.
+// The plan of a recovery, and an in-place restore.
 
 #include "model/quantity.hpp"
 #include "operations/steps/places.hpp"
@@ -28,7 +28,8 @@ std::string suffix_in(const Aim& aim) {
   return fmt::format(".before-restore-{}", aim.began);
 }
 
-// Whether this member moves its data aside. The primary does; without one all do, for nobody knows whose is newest.
+// Whether this member moves its data aside. The primary does. Without a primary all members do, since it is not known
+// whose data is newest.
 bool keeps_its_data(const Node& node, const Aim& aim) {
   return aim.primary == node.settings.name.text || aim.without_primary;
 }
@@ -37,11 +38,12 @@ KeptData check_restore(const Node& node, const Aim& aim) {
   Recovery recovery(node, aim);
   const Backup& backup = recovery.plan().backup;
   if (!recovery.tool().has_whole(backup.label))
-    throw Failure("its repository lacks the backup " + backup.label + ": all members must reach the same one");
+    throw Failure("this member's repository does not have backup " + backup.label +
+                  ": all members must use the same repository");
   require_no_mount_in_state(node.data());
   if (const fs::path wal = node.data() / "pg_wal"; fs::is_symlink(wal) && !fs::exists(wal))
     throw Failure(fmt::format(
-        "pg_wal leads to {}, which is missing: mount its disk, or make that directory for PostgreSQL's user",
+        "pg_wal is a link to {}, which does not exist: mount its disk, or create that directory for PostgreSQL's user",
         real_path(wal).string()));
   const fs::path on_its_disk = fs::exists(node.data()) ? node.data() : node.data().parent_path();
   recovery.require_free_tablespaces(false, node.data());
@@ -79,7 +81,7 @@ void undo_restore(const Node& node, const Aim& aim) {
   move_back(node, suffix_in(aim));
 }
 
-// After a kill the server may be gone, or on its way to the end again.
+// After a kill, the server may be gone, or replaying towards the end again.
 void come_to_the_end(const Node& node, Recovery& recovery) {
   PrivateServer server = server_in_place(node);
   if (recovery.is_at_end(server)) return;
@@ -98,7 +100,7 @@ NewTimeline end_recovery(const Node& node, const Aim& aim) {
   come_to_the_end(node, recovery);
   const Words warnings = recovery.finish(server, {.serves_cluster = true, .expiries = aim.expiries});
   server.stop();
-  // The standbys find the new timeline sooner by this. What fails is left to the archiver, which `status` watches.
+  // This lets the standbys find the new timeline sooner. What fails is left to the archiver, which `status` monitors.
   tell_progress(failure_of([&] { push_waiting_wal(node, recovery.tool(), node.data()); }));
   return {warnings, control_of(server.bin_dir, server.data).checkpoint_timeline.value};
 }
@@ -108,13 +110,13 @@ void owe_copy(const Node& node) {
   must(system::write_atomically(node.data() / postgres::kCopyOwed, ""));
 }
 
-// Waits for over a minute: an archiver that has failed rests that long, also if the repository is back sooner.
+// Waits for over a minute: an archiver that has failed sleeps that long, even if the repository is back sooner.
 Contents await_new_timeline(BackupTool& tool, const Aim& aim) {
   Contents contents;
   for (auto wait = waiting(75s, 2s); wait.again();) {
     contents = tool.contents(aim.system_id);
     if (has_beginning_of({aim.new_timeline}, tool, contents)) break;
-    wait.tell(fmt::format("waiting for the primary to archive the beginning of timeline {}", aim.new_timeline));
+    wait.tell(fmt::format("waiting for the primary to archive the first WAL of timeline {}", aim.new_timeline));
   }
   return contents;
 }
@@ -124,7 +126,7 @@ void restore_standby(const Node& node, const Aim& aim) {
   if (aim.without_primary) move_aside(node, suffix_in(aim));
   const auto tool = backup_tool(node);
   if (!tool->has_whole(aim.backup) && !tool->stanza().backups.empty()) {
-    tell_progress("the backup " + aim.backup + " is gone, so this member will be copied as by `reinit`");
+    tell_progress("backup " + aim.backup + " no longer exists, so this member will be reinitialized");
     give_up_restoring(node);
     owe_copy(node);
     fs::remove(node.data() += postgres::kControlFile);
@@ -144,7 +146,7 @@ void archive_kept_wal(const Node& node, const Aim& aim) {
 
 void restore_standby_of(const Node& node, const std::string& conninfo) {
   if (!fs::exists(node.data() / "postgresql.auto.conf"))
-    throw Failure("this member has no configuration files yet, and only the primary has today's");
+    throw Failure("this member has no configuration files yet, and only the primary has the current ones");
   give_up_restoring(node);  // the next replica method must find what an interrupted attempt has left
   Login source = postgres::parse_conninfo(conninfo).value_or(Login());
   source["replication"] = "true";
@@ -155,14 +157,15 @@ void restore_standby_of(const Node& node, const std::string& conninfo) {
   aim.segment_size =
       static_cast<std::uint64_t>(model::parse_integer(ask_one(source, "SHOW wal_segment_size"), "B").value());
   Recovery recovery(node, aim);
-  // A standby that reads the archive turns to the newest timeline there.
+  // A standby that reads the archive switches to the newest timeline there.
   if (const auto all = recovery.archive().contents.timelines();
       !all.empty() && *all.rbegin() > recovery.archive().present)
-    throw Failure(fmt::format("it would follow timeline {}, which another server has archived", *all.rbegin()));
+    throw Failure(
+        fmt::format("the standby would follow timeline {}, which another server has archived", *all.rbegin()));
   const Backup backup = backup_for_standby(recovery.archive());
   if (model::bytes_behind(backup.stop, model::parse_lsn(identity.at(2)).value()) >
       std::max<std::uint64_t>(backup.bytes, 1U << 30U))
-    throw Failure("more WAL was written since the last backup than a new copy is large");
+    throw Failure("the WAL written since the last backup is larger than a new base backup would be");
   owe_copy(node);
   restore_own_data(node, recovery.tool(), backup);
   put_on_timeline(node, recovery.tool(), recovery.archive().contents, backup.label, recovery.archive().present);

@@ -90,7 +90,7 @@ void PrivateServer::start(Texts settings, model::Milliseconds limit) const {
     const auto found = postgres::find_postmaster(data, bin_dir / "postgres");
     if (found.postmaster && found.file.status == postgres::PostmasterStatus::kReady) return;
   }
-  throw Failure("PostgreSQL does not start: " + last_lines(end_of_log(), 6));
+  throw Failure("PostgreSQL did not start: " + last_lines(end_of_log(), 6));
 }
 
 void run_initdb(const fs::path& bin_dir, const fs::path& data, const Words& options, const Running& how) {
@@ -99,8 +99,8 @@ void run_initdb(const fs::path& bin_dir, const fs::path& data, const Words& opti
   run(std::move(command), how);
 }
 
-// Without a place for background workers none starts, whichever library asks for one. The WAL is kept for the
-// proof of an upgrade.
+// Without a slot for background workers none starts, whichever library asks for one. The WAL is kept for
+// prove_that_nothing_wrote().
 Texts silence_of(const std::string& version) {
   Texts settings{{"max_worker_processes", "0"}, {"max_logical_replication_workers", "0"}, {"autovacuum", "off"}};
   if (std::stoi(version) >= 13)

@@ -1,4 +1,4 @@
-// The agent's way to deal with PostgreSQL (postgres/site.hpp), lent to a step.
+// Makes the agent's code for controlling PostgreSQL (postgres::LocalServer) available to a step.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -11,7 +11,7 @@
 
 namespace matriarch::operations {
 
-// As for anything that is done in a pause, the site's scripts are not called.
+// As for anything that is done in a pause, the user's callbacks are not run.
 class ServerControl final : private ports::Journal {
  public:
   explicit ServerControl(const Node& node);

@@ -20,7 +20,7 @@ namespace {
 
 void answer(const Node& /*node*/) {}
 
-// Only what the proposal changes: a mistake that is stored already must not block other changes.
+// Tests only what the proposal changes: a mistake that is already stored must not block other changes.
 ParameterVerdict try_proposed_parameters(const Node& node, const ProposedConfiguration& proposed) {
   const std::string conf = postgres::read_config(node.config_paths().conf());
   if (!postgres::is_rendered(conf)) return {};  // it has no data yet
@@ -46,9 +46,9 @@ ParameterVerdict try_proposed_parameters(const Node& node, const ProposedConfigu
 }
 
 void try_server(const Node& node, const TrialOrder& order) {
-  if (!fs::exists(node.config_paths().auto_conf())) return;  // its files will be the backup's, and are tried then
+  if (!fs::exists(node.config_paths().auto_conf())) return;  // the backup's files will be used, and are tested then
   const auto named = order.bin_dirs.find(node.settings.name.text);
-  tell_progress("trying a server with today's files");
+  tell_progress("testing server startup with the current configuration");
   ServerTrial(node, named == order.bin_dirs.end() ? node.bin_dir() : fs::path(named->second)).start();
 }
 
@@ -56,8 +56,8 @@ void checkpoint(const Node& node) {
   if (server_runs(node.bin_dir(), node.data())) ask(node.login(), "CHECKPOINT", std::chrono::hours(1));
 }
 
-// A pool of sessions holds new clients at once, and answers only when its last session has ended. So that PAUSE is
-// not waited for: the next one is refused if it has come through.
+// In session pooling, PAUSE holds new clients at once, but returns only when the last session has ended. So this PAUSE
+// is not waited for: if it has taken effect, the next one is refused.
 void begin_pause_of_sessions(const Login& console, model::Milliseconds limit) {
   Session session(console, limit);
   model::ConsoleRow config;
@@ -77,16 +77,17 @@ void tell_poolers(const Node& node, const PoolerOrder& order) {
     });
     const bool was_so = mentions(failure, "already") || mentions(failure, "not paused");
     if (!failure.empty() && !was_so)
-      failures.push_back(fmt::format("{} of PgBouncer at {}:{}: {}", command, address.host, address.port, failure));
+      failures.push_back(
+          fmt::format("{} failed on PgBouncer at {}:{}: {}", command, address.host, address.port, failure));
   }
   if (failures.empty()) return;
   throw Failure(
       fmt::format("{}{}", fmt::join(failures, "\n"),
-                  asked == "PAUSE" ? "\nTransactions must end within matriarch.pgbouncer.pause_timeout" : ""));
+                  asked == "PAUSE" ? "\nOpen transactions must finish within matriarch.pgbouncer.pause_timeout" : ""));
 }
 
-// Gives a standby 5 s to replay beyond that position, and ends the transactions that may hold it up. Whether it has
-// come so far is judged afterwards, by its control file.
+// Gives a standby 5 s to replay beyond that position, and terminates the transactions that may delay it. Whether it got
+// that far is checked afterwards, in its control file.
 void await_replay(const Node& node, model::Lsn beyond) {
   const std::string look = fmt::format(
       "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> "
@@ -115,8 +116,8 @@ void hold(const Node& node) {
                                 "This member waits for the operation that `matriarch status` names.\n"));
 }
 
-// A start as a standby empties the unlogged tables. So data that has stopped cleanly as the primary's starts as that,
-// as an operator may start it in a pause (S13). The agent does it, for the server must be its guardian's.
+// A start as a standby empties the unlogged tables. So data that was shut down cleanly as a primary is started as a
+// primary, as an operator may do in a pause (S13). The agent starts it, since the server must belong to its guardian.
 Server start_as_primary(const Node& node) {
   if (!node.settings.dynamic.pause) return {};
   if (server_runs(node.bin_dir(), node.data())) return {.runs = true};
@@ -125,7 +126,7 @@ Server start_as_primary(const Node& node) {
   if (control.cluster_state != "shut down" || postgres::look_at(node.data()).has_recovery_signal ||
       control.system_id.text != node.store.system_id || control.checkpoint_timeline.value < node.store.timeline)
     return {};
-  // Commits wait for the same standbys as before, which /sync may still promise.
+  // Commits wait for the same standbys as before, which /sync may still list as synchronous.
   const fs::path file = node.config_paths().conf();
   const std::string names =
       node.settings.dynamic.synchronous()
@@ -134,8 +135,8 @@ Server start_as_primary(const Node& node) {
   return {.runs = true, .agent_starts = ServerStart{node.settings.postgresql.bin_dir, names}};
 }
 
-// Moves the data aside if somebody has promoted it during the hold, for its commits are nowhere else. From here on the
-// data directory is the operation's to replace.
+// Moves the data aside if it was promoted during the hold, since its commits exist nowhere else. From here on, the
+// operation may replace the data directory's contents.
 KeptData keep_promoted_data(const Node& node, const KeepOrder& order) {
   const std::string suffix = fmt::format(".promoted-{}", order.began), kept = node.data().string() + suffix;
   if (was_promoted_by_hand(node.settings) || (fs::exists(kept) && fs::exists(node.work() / kHeldAsStandby))) {
@@ -146,7 +147,7 @@ KeptData keep_promoted_data(const Node& node, const KeepOrder& order) {
   return {fs::exists(kept) ? kept : ""};
 }
 
-// By the catalog and the files, for a look at the rows would wait for the clients' locks.
+// Uses the catalog and the file sizes, since reading the rows would wait for the clients' locks.
 UnloggedTables list_unlogged(const Node& node) {
   constexpr std::size_t kMostNames = 20;
   UnloggedTables found;
@@ -165,7 +166,7 @@ SELECT oid::regclass FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r'
 
 void release(const Node& node) {
   if (!is_held(node.settings)) return;
-  fs::remove(node.run_directory / "last_sync.json");  // it tells who had the data of before
+  fs::remove(node.run_directory / "last_sync.json");  // it describes the replaced data
   fs::remove(node.work() / "places");
   fs::remove(node.work() / "aside");
   fs::remove(node.work() / kHeldAsStandby);

@@ -27,7 +27,7 @@ Node moved_into(const fs::path& trial, const fs::path& bin_dir, Node node) {
   if (own.pg_ident.empty() && fs::exists(real.ident())) own.parameters.emplace("ident_file", real.ident());
   own.data_dir = own.config_dir = trial;
   own.config_base_name = "postgresql";
-  node.settings.dynamic.derive_parameters = false;  // the trial is of the site's settings
+  node.settings.dynamic.derive_parameters = false;  // only the user's settings are tested
   own.bin_dir = bin_dir;
   own.pgpass = trial / "pgsql_tmp.pgpass";  // no link has that name
   return node;
@@ -43,7 +43,7 @@ ServerTrial::ServerTrial(const Node& node, const fs::path& bin_dir, const std::s
   must(system::make_private_directory(server_.data.parent_path()));
 }
 
-// What stays is cleared by the next one, and named by `doctor`.
+// Leftovers are removed by the next test, and listed by `doctor`.
 ServerTrial::~ServerTrial() {
   tell_progress(failure_of([this] { clear(); }));
 }
@@ -71,13 +71,13 @@ std::string ServerTrial::value_of(const std::string& parameter) const {
   return configured_value(server_.bin_dir, server_.data, server_.data / "postgresql.conf", parameter);
 }
 
-// The trial must not write into the real log directory, so that is only looked at.
+// The test must not write into the real log directory, so that directory is only checked.
 void ServerTrial::require_paths() const {
   if (value_of("logging_collector") != "on") return;
   const fs::path logs = node_.data() / value_of("log_directory");
-  const fs::path nearest = fs::exists(logs) ? logs : real_path(logs).parent_path();  // the server makes one level
+  const fs::path nearest = fs::exists(logs) ? logs : real_path(logs).parent_path();  // the server creates one level
   if (nearest != node_.data() && ::access(nearest.c_str(), W_OK) != 0)
-    throw Failure(fmt::format("the log_directory {} is missing or not writable", logs.string()));
+    throw Failure(fmt::format("log_directory {} is missing or not writable", logs.string()));
 }
 
 void ServerTrial::start() {
@@ -86,7 +86,7 @@ void ServerTrial::start() {
     run_initdb(server_.bin_dir, server_.data, {"--encoding=UTF8", "--username=" + server_.user},
                {.limit = kPatienceWithTrial});
   const std::string version = major_version_in(server_.data);
-  // Beyond what makes any server private: whatever would reach the files, or do the work, of the one that serves.
+  // In addition to a PrivateServer's settings: override whatever would touch the live server's files, or do its work.
   Texts settings{{"config_file", server_.data / "postgresql.conf"},
                  {"data_directory", server_.data},
                  {"external_pid_file", server_.home / "pid"},
@@ -105,11 +105,12 @@ void ServerTrial::start() {
     server_.start(settings, kPatienceWithTrial);
   });
   if (!failure.empty())
-    throw Failure(fmt::format("PostgreSQL {} refuses this node's files or settings: {}", version, failure));
+    throw Failure(
+        fmt::format("PostgreSQL {} does not start with this node's files and settings: {}", version, failure));
   log_in("application_name = 'trial'");
 }
 
-// In a database of its own: those of a schema that was loaded may be closed to it.
+// Uses a database of its own, since those of a loaded schema may reject this user.
 void ServerTrial::log_in(const std::string& setting) const {
   if (ask(server_.login(), "SELECT FROM pg_database WHERE datname = 'matriarch_trial'").empty())
     ask(server_.login(), "CREATE DATABASE matriarch_trial TEMPLATE template0");
@@ -121,8 +122,8 @@ void ServerTrial::log_in(const std::string& setting) const {
   ordinary["options"] = "-c application_name=trial";
   if (const std::string failure = failure_of([&] { ask(ordinary, "SELECT"); }); !failure.empty())
     throw Failure(
-        fmt::format("an ordinary user could not log in to PostgreSQL {}; install what is missing, or change the "
-                    "setting that names it: {}",
+        fmt::format("an ordinary user could not connect to PostgreSQL {}. Install what is missing, or change the "
+                    "setting that refers to it: {}",
                     major_version_in(server_.data), failure));
 }
 

@@ -1,5 +1,5 @@
-// The trial of a server before another is stopped for it: its programs, today's files and settings, its libraries,
-// and a login. It runs on an empty cluster, never on data that is kept. Everything throws Failure.
+// The startup test, run before another server is stopped: tests the binaries, the current files and settings, the
+// libraries, and a connection. It runs on an empty cluster, never on data that is kept. Everything throws Failure.
 #pragma once
 
 #include "operations/steps/server/private_server.hpp"
@@ -8,22 +8,25 @@ namespace matriarch::operations {
 
 class ServerTrial {
  public:
-  // `node` outlives it. One runs at a time on a member; its files go with this object.
+  // `node` must outlive this object, which removes its files. Only one test runs at a time on a member.
   ServerTrial(const Node& node, const fs::path& bin_dir, const std::string& superuser = "postgres");
   ServerTrial(const ServerTrial&) = delete;
   ServerTrial& operator=(const ServerTrial&) = delete;
   ~ServerTrial();
 
-  // Its data is made by start(), unless the caller has run initdb there.
+  // Its data directory is created by start(), unless the caller has run initdb there.
   const PrivateServer& server() const { return server_; }
-  // Starts it with the files that the agent would write now. It is left running, and trusts us. Can be repeated.
+  // Starts the server with the files that the agent would write now. It is left running, with trust authentication. Can
+  // be repeated.
   void start();
-  // Logs in as a user without rights, for whom ALTER ROLE has set that, as in "session_preload_libraries = 'x'".
+  // Connects as an unprivileged user for whom ALTER ROLE has applied `setting`, as in "session_preload_libraries =
+  // 'x'".
   void log_in(const std::string& setting) const;
-  // As the files of the last start() have it.
+  // The value in the files of the last start().
   std::string value_of(const std::string& parameter) const;
 
-  // It gets the memory that the files ask for. Beside the member's own server there may not be enough for both.
+  // If true, the server gets the configured memory. While the member's own server runs, there may not be enough for
+  // both.
   bool has_host_to_itself = false;
 
  private:

@@ -20,7 +20,7 @@ boost::asio::awaitable<bool> watch_server(std::shared_ptr<postgres::LocalServer>
   found.file.major_version = local->major_version();
   local->session.point_to(postgres::local_conninfo(*local->settings, found.file, "stop"));
   const auto answered = co_await postgres::query_status(local, postgres::deadline_in(std::chrono::seconds(2)));
-  if (!answered) local->warn("the server is stopped without knowing its clients: " + answered.error().what);
+  if (!answered) local->warn("stopping the server without a list of its clients: " + answered.error().what);
   co_return true;
 }
 
@@ -32,7 +32,7 @@ bool server_runs(const fs::path& bin_dir, const fs::path& data) {
 
 void stop_server(const fs::path& bin_dir, const fs::path& data, const std::string& mode) {
   if (server_runs(bin_dir, data)) run({bin_dir / "pg_ctl", "stop", "-D", data, "-m", mode, "-t", "120"});
-  // PostgreSQL takes any process of that number for a server: one that is not reaped yet, or another after a boot.
+  // PostgreSQL takes any process with that PID for a server: one that is not reaped yet, or another one after a reboot.
   const auto is_stale = [&] {
     const auto stale = postgres::find_postmaster(data, bin_dir / "postgres").stale;
     if (stale && ::waitpid(*stale, nullptr, WNOHANG) == *stale) fs::remove(data / "postmaster.pid");  // our own child
@@ -60,7 +60,7 @@ void stop_promptly(const Node& node, const Words& members, const std::function<v
 }
 
 Stopped where_it_stopped(const Node& node) {
-  if (!fs::exists(node.data() / "global/pg_control")) return {"without data", {}};
+  if (!fs::exists(node.data() / "global/pg_control")) return {"no data", {}};
   model::ControlData control;
   const std::string failure = failure_of([&] { control = control_of(node.bin_dir(), node.data()); });
   if (!failure.empty()) return {failure, {}};

@@ -30,7 +30,7 @@ void walk(const fs::path& data, const std::function<void(const fs::path& relativ
     if (!is_part_of_cluster(relative, at.depth(), version) || !at->exists())
       at.disable_recursion_pending();
     else if (::stat(at->path().c_str(), &file) != 0)
-      throw Failure("cannot look at " + at->path().string());
+      throw Failure("could not stat " + at->path().string());
     else
       visit(relative, file);
   }
@@ -39,7 +39,7 @@ void walk(const fs::path& data, const std::function<void(const fs::path& relativ
 fs::path path_below(const fs::path& directory, const fs::path& relative) {
   if (relative.empty() || relative.is_absolute() || std::count(relative.begin(), relative.end(), "..") > 0 ||
       relative.native().contains('\0'))
-    throw Failure("the catalogs name a file outside the data directory");
+    throw Failure("the catalogs from the primary refer to a file outside the data directory");
   return directory / relative;
 }
 
@@ -51,12 +51,12 @@ bool standby_may_lack(const fs::path& file) {
 
 void unpack_file(std::istream& in, const fs::path& file, std::size_t length, std::size_t size) {
   if (length > size || size > kLargestFile || fs::exists(file))
-    throw Failure("the catalogs are damaged at " + file.string());
+    throw Failure("the catalogs from the primary are corrupt at " + file.string());
   std::ofstream out(file, std::ios::binary);
   std::array<char, 65'536> block{};
   for (std::size_t left = length; left > 0 && in; left -= static_cast<std::size_t>(in.gcount()))
     out.write(block.data(), in.read(block.data(), static_cast<std::streamsize>(std::min(left, block.size()))).gcount());
-  if (!out.flush()) throw Failure("cannot write " + file.string());
+  if (!out.flush()) throw Failure("could not write " + file.string());
   fs::resize_file(file, size);
 }
 
@@ -90,7 +90,7 @@ void pack_catalogs(const fs::path& old_data, const fs::path& new_data, std::ostr
     }
     out << json::serialize(entry) << '\n' << bytes;
   });
-  if (!(out << "{}\n").flush()) throw Failure("cannot write the catalogs for the standbys");
+  if (!(out << "{}\n").flush()) throw Failure("could not write the catalogs for the standbys");
 }
 
 void unpack_catalogs(std::istream& in, const fs::path& old_data, const fs::path& new_data) {
@@ -107,10 +107,10 @@ void unpack_catalogs(std::istream& in, const fs::path& old_data, const fs::path&
     } else if (entry.at("size") == 0) {
       unpack_file(in, path, 0, 0);
     } else if (!standby_may_lack(old)) {
-      throw Failure("this standby lacks " + old.string());
+      throw Failure("this standby is missing the file " + old.string());
     }
   }
-  throw Failure("the catalogs have ended too early");
+  throw Failure("the catalogs from the primary are truncated");
 }
 
 }  // namespace matriarch::operations

@@ -1,4 +1,5 @@
-// What `pg_upgrade --link` has made, without the tables: from it a standby makes the same directory of its own files.
+// The output of `pg_upgrade --link` without the tables, from which a standby builds the same directory with its own
+// files.
 //
 // A line of JSON for each entry: {"path"} is a directory; with "size" and "from" a hard link to an old file; with
 // "size" and "bytes" a file, of which so many bytes follow, and the rest is zeros. {} is the end.

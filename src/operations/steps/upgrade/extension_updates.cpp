@@ -5,8 +5,8 @@
 namespace matriarch::operations {
 namespace {
 
-// For each object of an extension a row without a right, and one for each that somebody but its owner has, or had when
-// the extension's script had run.
+// For each object of an extension: a row without a privilege, and a row for each privilege that a role other than the
+// owner has, or had when the extension's script had run.
 constexpr const char* kRightsOnMembers = R"(
 SELECT object, what, whom, is_grantable, is_initial FROM pg_depend d JOIN pg_extension e ON e.oid = refobjid, LATERAL (
     SELECT 'TABLE ' || oid::regclass, relacl, acldefault('r', relowner), relowner FROM pg_class
@@ -40,7 +40,7 @@ RightsByObject rights_on(Session& session, const std::string& extension) {
   return all;
 }
 
-// A function that has got other arguments is the one of that name which has gone. Null: the object is new.
+// A function whose arguments have changed is matched with the vanished one of the same name. Null: the object is new.
 const Rights* rights_of_predecessor(const std::string& object, const RightsByObject& before,
                                     const RightsByObject& after) {
   if (before.contains(object)) return &before.at(object);
@@ -57,7 +57,7 @@ bool was_taken_from_everybody(const RightsByObject::value_type& object) {
   });
 }
 
-// What the site has granted stays, and what the update has revoked stays so too.
+// The user's grants are kept, and what the update has revoked stays revoked.
 Words statements_that_restore(const RightsByObject& before, const RightsByObject& after) {
   const bool is_restricted = std::ranges::any_of(before, was_taken_from_everybody);
   Words statements;
@@ -77,7 +77,7 @@ Words statements_that_restore(const RightsByObject& before, const RightsByObject
   return statements;
 }
 
-// In one transaction, so that nobody has the wider rights for a moment.
+// In one transaction, so that the wider privileges are never visible.
 void update_extension(const Login& login, const std::string& extension) {
   Session session(login);
   session.ask("BEGIN");

@@ -1,5 +1,5 @@
-// The update of extensions after a major upgrade. Their scripts drop objects and make them anew, with the rights that
-// the makers have chosen; here they keep those that the site has chosen.
+// Updates extensions after a major upgrade. Their scripts drop and recreate objects with the privileges that their
+// authors have chosen. Here the objects keep the privileges that the user has chosen.
 #pragma once
 
 #include "operations/model/upgrade_steps.hpp"
@@ -7,7 +7,7 @@
 
 namespace matriarch::operations {
 
-// One that fails stays as it was.
+// An extension whose update fails stays as it was.
 Aftercare update_extensions(const Node& node);
 
 }  // namespace matriarch::operations

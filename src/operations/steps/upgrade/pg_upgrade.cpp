@@ -13,7 +13,7 @@
 namespace matriarch::operations {
 namespace {
 
-// What pg_upgrade objects to stands in files of its own, and in the log that it names. The way back removes them.
+// pg_upgrade writes its objections to separate files, and to the log that it names. A rollback removes those files.
 std::string reports_in(const fs::path& directory, const std::string& said) {
   std::string text;
   for (const auto& entry : fs::recursive_directory_iterator(directory)) {
@@ -25,7 +25,7 @@ std::string reports_in(const fs::path& directory, const std::string& said) {
   return text;
 }
 
-// The old server keeps its other settings, which its standbys need if the upgrade is taken back. It archives nothing:
+// The old server keeps its other settings, which its standbys need if the upgrade is rolled back. It archives nothing:
 // the WAL that it writes waits for the archiver of a later start.
 std::string options_of_old_server(const Upgrade& upgrade, const fs::path& hba_file) {
   std::string options = fmt::format("-c config_file={} -c hba_file={} -c archive_command= -c ssl=off",
@@ -35,7 +35,7 @@ std::string options_of_old_server(const Upgrade& upgrade, const fs::path& hba_fi
   return options;
 }
 
-// A client's options win over ALTER DATABASE and ALTER ROLE, which the server's do not.
+// A client's options override ALTER DATABASE and ALTER ROLE, which the server's options do not.
 std::string options_of_sessions(const Upgrade& upgrade) {
   return fmt::format("PGOPTIONS=-c role=none -c session_preload_libraries= -c local_preload_libraries={}",
                      std::stoi(upgrade.from) >= 17 ? " -c event_triggers=off" : "");
@@ -63,7 +63,7 @@ void call_pg_upgrade(const Upgrade& upgrade, const fs::path& data, const Texts& 
 // Visits pg_waldump's line for each record from `from` to the last checkpoint of `until`. `dump` is a scratch file.
 void for_each_record(const fs::path& bin_dir, const fs::path& wal, model::Lsn from, const model::ControlData& until,
                      const fs::path& dump, const std::function<void(const std::string& line)>& visit) {
-  // After a switch of files pg_waldump judges the next header even if it was told to end before it.
+  // After a WAL switch, pg_waldump validates the next header even if it was told to end before it.
   constexpr std::size_t kRecordHeader = 24;
   const model::Lsn end{until.checkpoint_lsn.value + kRecordHeader};
   run_into(dump,
@@ -81,15 +81,15 @@ std::string relation_of(const fs::path& file) {
   return fmt::format("{}/{}", file.parent_path().filename().string(), name.substr(0, name.find_first_of("._")));
 }
 
-// Throws if the record changes a linked file, of which each standby has its own copy. Changes of the catalogs, such as
-// the hints that reading leaves, do no harm: the standbys get those anew.
+// Throws if the record changes a linked file, of which each standby has its own copy. Changes to the catalogs, such as
+// hint bits set by reading, are harmless: the standbys get the catalogs from the primary.
 void refuse_change_of(const std::set<std::string>& linked, const std::string& line, const std::string& version) {
   static const std::regex block(R"(blkref #\d+: rel \d+/(\d+/\d+))");
   for (std::sregex_iterator at(line.begin(), line.end(), block), end; at != end; ++at) {
     if (linked.contains(at->str(1)))
       throw Failure(
-          fmt::format("PostgreSQL {} has changed a table or index while pg_upgrade ran. Look for a library "
-                      "that writes by itself, and take it out for the upgrade: {}",
+          fmt::format("PostgreSQL {} changed a table or index while pg_upgrade was running. Look for a preloaded "
+                      "library that writes in the background, and disable it for the upgrade: {}",
                       version, line));
   }
 }
@@ -149,11 +149,12 @@ void require_plain_paths(const Upgrade& upgrade) {
                                                  {"matriarch.run_dir", node.run_directory}};
   Words reasons;
   for (const auto& [setting, path] : paths) {
-    // In a list of socket directories a comma begins the next.
+    // In a list of socket directories, a comma is a separator.
     const auto at = path.find_first_of(setting == "matriarch.run_dir" ? "\"'`$\\\n\r," : "\"'`$\\\n\r");
     if (at != std::string::npos)
-      reasons.push_back(fmt::format("pg_upgrade hands {} to a shell, which would misread its {}: give {} a plain path",
-                                    path, json::serialize(json::value(path.substr(at, 1))), setting));
+      reasons.push_back(fmt::format(
+          "pg_upgrade passes {} to a shell, which would misinterpret the character {}: use a path without it for {}",
+          path, json::serialize(json::value(path.substr(at, 1))), setting));
   }
   refuse_for(reasons);
 }
@@ -181,12 +182,12 @@ void prove_that_nothing_wrote(const Upgrade& upgrade, const UpgradeOrder& stoppe
   const model::ControlData old_end = control_of(upgrade.old_bin, stand_in),
                            new_end = control_of(upgrade.new_bin, new_data);
   if (old_end.cluster_state != "shut down" || new_end.cluster_state != "shut down")
-    throw Failure("a server of pg_upgrade has not stopped cleanly: try again");
+    throw Failure("a server started by pg_upgrade did not shut down cleanly: try again");
   const std::string before = stopped.counters, after = counters_of(upgrade.old_bin, stand_in);
   if (before != after)
     throw Failure(
-        fmt::format("something has written to the old cluster while pg_upgrade ran ({}; then {}). Look for a "
-                    "library that writes by itself, and take it out for the upgrade",
+        fmt::format("something wrote to the old cluster while pg_upgrade was running (before: {}; after: {}). Look for "
+                    "a preloaded library that writes in the background, and disable it for the upgrade",
                     before, after));
   std::set<std::string> in_old, in_new;
   for (const auto& [new_file, old_file] : linked_files(old_data, new_data)) {
@@ -196,7 +197,7 @@ void prove_that_nothing_wrote(const Upgrade& upgrade, const UpgradeOrder& stoppe
   for_each_record(upgrade.old_bin, old_data / "pg_wal", stopped.checkpoint, old_end, stand_in / "records",
                   [&](const std::string& line) {
                     if (line.starts_with("rmgr: Transaction"))
-                      throw Failure("a transaction has written to the old cluster while pg_upgrade ran: " + line);
+                      throw Failure("a transaction wrote to the old cluster while pg_upgrade was running: " + line);
                     refuse_change_of(in_old, line, upgrade.from);
                   });
   // pg_upgrade empties the new WAL after it has linked the files.

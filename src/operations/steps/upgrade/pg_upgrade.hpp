@@ -9,7 +9,7 @@
 
 namespace matriarch::operations {
 
-// What the new server needs of the running one's settings, and what keeps it quiet. They may hold secrets.
+// The running server's settings that the new server needs, and those that keep it from writing. They may hold secrets.
 Texts settings_of_quiet_server(const Upgrade& upgrade);
 PrivateServer new_server_on(const Upgrade& upgrade, const fs::path& data);
 // No login trigger fires, also where ALTER DATABASE has turned them on.
@@ -18,7 +18,7 @@ Login quiet_login(const PrivateServer& server, const std::string& database);
 void while_it_runs(const PrivateServer& server, const Texts& settings, std::string_view if_it_fails,
                    const std::function<void()>& work);
 
-// pg_upgrade hands these paths to a shell. Throws if one of them would be read as more than a name.
+// pg_upgrade passes these paths to a shell. Throws if one of them has a character that the shell would interpret.
 void require_plain_paths(const Upgrade& upgrade);
 // Runs pg_upgrade --check, while the old server runs.
 void check_with_pg_upgrade(const Upgrade& upgrade, const fs::path& new_data, const Texts& settings);

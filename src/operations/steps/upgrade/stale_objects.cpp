@@ -63,12 +63,12 @@ SELECT json_build_object('kind', kind, 'oid', oid::text, 'name', name, 'table', 
     WHEN 'partition-key' THEN (SELECT sum(pg_table_size(relid)) FROM pg_partition_tree(of_table)) ELSE pg_table_size(of_table) END)
 FROM described, of_database, LATERAL (SELECT CASE {release_notes}
   WHEN '' = ANY (extensions) THEN 'the result of a user-defined function or operator class may change with the version'
-  WHEN extensions && {extensions} THEN 'an extension changes its version'
+  WHEN extensions && {extensions} THEN 'the version of an extension changes'
   WHEN NOT extensions <@ {contrib} AND (collations <> '{{}}' AND 0 <> ANY (collations) OR EXISTS (SELECT FROM pg_opclass
       WHERE oid = ANY (class_oids) AND opcintype = 'tsvector'::regtype))
     THEN 'an extension that is not part of PostgreSQL processes text'
   WHEN collations && ARRAY(SELECT oid FROM pg_collation WHERE collname = ANY ({collations}))
-    THEN 'the new programs have another version of ICU or the C library for the collation' END) why (cause)
+    THEN 'the new binaries use another version of ICU or the C library for the collation' END) why (cause)
 WHERE cause IS NOT NULL ORDER BY kind, of_table::regclass::text, name)sql";
 
 // Arrays and domains of these types count too.
@@ -79,7 +79,7 @@ WHERE ARRAY[atttypid, typelem, typbasetype] && '{{tsvector, tsquery}}'::regtype[
   AND relkind IN ('r', 'm') AND relpersistence <> 't' AND attrelid >= 16384 AND ({}) ORDER BY 1)";
 
 struct VersionChange {
-  int first, last;  // each of these versions brings it
+  int first, last;  // the range of versions that each bring this change
   const char *what, *condition;
   const char* of_text_search = "false";  // in which databases it changes the result of to_tsvector
 };
@@ -87,18 +87,18 @@ struct VersionChange {
 // The notes of 15 to 17 advise no REINDEX. What pg_upgrade refuses, as btree_gist on inet in 19, is not repeated here.
 constexpr VersionChange kChanges[] = {
     {14, 14, "parses text search queries differently", R"(code ~* '\m(websearch_)?to_tsquery\M')"},
-    {18, 19, "folds letters for text search and pg_trgm by the database's locale provider",
+    {18, 19, "case-folds text search and pg_trgm input with the database's locale provider",
      R"(provider <> 'c' AND ('tsvector_ops' = ANY (classes) OR 'pg_trgm' = ANY (extensions) OR code ~* 'to_ts(vector|query)\M|\mts_'))",
      "provider <> 'c'"},
-    {18, 18, "folds the letters of ltree differently, from 18.2 on",
+    {18, 18, "case-folds ltree values differently, from 18.2 on",
      "(provider <> 'c' OR is_multibyte) AND 'ltree' = ANY (extensions)"},
-    {14, kNewestKnownVersion, "knows a newer Unicode, which matters for newly assigned characters",
+    {14, kNewestKnownVersion, "uses a newer Unicode version, which affects newly assigned characters",
      R"(code ~* '\m(normalized?|is_normalized|unicode_assigned)\M'
         OR (code ~* '\m(lower|upper|initcap|casefold|substring|regexp_\w+)\M|~' OR extensions && '{citext, ltree, pg_trgm}')
           AND (provider = 'b' OR collations && ARRAY(SELECT oid FROM pg_collation WHERE collprovider = 'b')))"},
     {19, 19, "has new stemmers for English, Dutch, French, German and others",
      R"('tsvector_ops' = ANY (classes) OR code ~* 'to_ts(vector|query)\M|\mts_')", "true"},
-    {19, 19, "treats letters beyond ASCII differently in fuzzystrmatch", "'fuzzystrmatch' = ANY (extensions)"},
+    {19, 19, "treats non-ASCII letters differently in fuzzystrmatch", "'fuzzystrmatch' = ANY (extensions)"},
     {19, 19, "no longer deduplicates oidvector, and bpchar without a length",
      "kind = 'index' AND ('oidvector_ops' = ANY (classes) OR EXISTS (SELECT FROM pg_attribute "
      "WHERE attrelid = described.oid AND atttypid = 'bpchar'::regtype AND atttypmod < 0))"},

@@ -33,9 +33,9 @@ std::vector<StaleObject> stale_objects(Session& session, const Upgrade& upgrade,
 // PostgreSQL does not know.
 Words stale_text_search_columns(Session& session, const Upgrade& upgrade);
 
-// Of those that the old server's database uses. The default collation is called "default".
+// The collations that the old server's database uses and that change. The default collation is called "default".
 Words changed_collations(Session& old_database, Session& new_server);
-// Those that the new version has in another version. Contrib extensions are judged by the release notes instead.
+// The extensions whose version differs on the new server. Contrib extensions are judged by the release notes instead.
 Words changed_extensions(Session& old_database, Session& new_server);
 
 }  // namespace matriarch::operations

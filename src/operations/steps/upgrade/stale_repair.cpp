@@ -42,7 +42,7 @@ UNION SELECT format('the rule %I would apply', rulename) FROM pg_rewrite WHERE e
 UNION SELECT format('the foreign key %I uses it', conname) FROM pg_constraint, pg_attrdef d
 WHERE d.oid = {column} AND contype = 'f' AND (conrelid = adrelid AND adnum = ANY (conkey) OR confrelid = adrelid AND adnum = ANY (confkey)))";
 
-// A concurrent rebuild that was cut short leaves a twin of the index under such a name.
+// An interrupted concurrent rebuild leaves a duplicate of the index under such a name.
 constexpr const char* kLeftovers = R"(
 SELECT indexrelid::regclass FROM pg_index own JOIN pg_class c ON c.oid = indexrelid
 WHERE NOT indisvalid AND relname ~ '_cc(new|old)[0-9]*$' AND EXISTS (
@@ -50,7 +50,7 @@ WHERE NOT indisvalid AND relname ~ '_cc(new|old)[0-9]*$' AND EXISTS (
   WHERE twin.indrelid = own.indrelid AND its.relname !~ '_cc(new|old)[0-9]*$' AND twin.indisunique = own.indisunique
     AND substring(pg_get_indexdef(twin.indexrelid) FROM ' USING .*') = substring(pg_get_indexdef(own.indexrelid) FROM ' USING .*')))";
 
-// PostgreSQL would go on warning of indexes that are sound by now.
+// Otherwise PostgreSQL would keep warning about indexes that have been rebuilt.
 constexpr std::string_view kRefreshVersions = R"(
 SELECT CASE collprovider WHEN 'd' THEN format('ALTER DATABASE %I REFRESH COLLATION VERSION', current_database())
   ELSE format('ALTER COLLATION %s.%I REFRESH VERSION', collnamespace::regnamespace, collname) END
@@ -63,18 +63,19 @@ constexpr const char* kOwnDatabase = "FROM pg_database WHERE datname = current_d
 std::string title_of(const StaleObject& object) {
   switch (object.kind) {
     case StaleKind::kIndex:
-      return "the index " + object.name;
+      return "index " + object.name;
     case StaleKind::kGeneratedColumn:
-      return fmt::format("the generated column {}.{}", object.table, object.name);
+      return fmt::format("generated column {}.{}", object.table, object.name);
     case StaleKind::kPartitionKey:
       return "the partition key of " + object.table;
     case StaleKind::kCheck:
-      return fmt::format("the constraint {} of {}", object.name, object.table);
+      return fmt::format("constraint {} of {}", object.name, object.table);
   }
   std::unreachable();
 }
 
-// A standby may still be copied, so no commit waits for one. The planner must not rely on the constraints that we test.
+// A standby may still be taking its base backup, so no commit waits for one. The planner must not rely on the
+// constraints that we test.
 Login login_for_repairs(const Node& node, const std::string& database) {
   Login login = node.login(database);
   login["options"] +=
@@ -87,7 +88,7 @@ std::string written_tables(const StaleObject& object) {
   return fmt::format(kWrittenTables, sql_literal(object.table), object.kind == StaleKind::kPartitionKey);
 }
 
-// Those that bring the rows which meet the condition `rows` up to date, or fail for a row that violates a constraint.
+// The statements that bring the rows matching `rows` up to date, or fail for a row that violates a constraint.
 Words statements_for_rows(Session& session, const StaleObject& object, const std::string& rows) {
   if (object.kind == StaleKind::kPartitionKey)
     return session.ask_column(
@@ -106,7 +107,7 @@ Words statements_for_rows(Session& session, const StaleObject& object, const std
 void run_as_owner(Session& session, const StaleObject& object, const Words& statements, const char* ending) {
   try {
     session.ask("BEGIN");
-    // A superuser is not subject to row security, but the owner is if that is forced. Nobody sees this change.
+    // A superuser is not subject to row security, but the owner is if it is forced. No other session sees this change.
     const Words forced = session.ask_column(
         fmt::format("UPDATE pg_class SET relforcerowsecurity = false WHERE relforcerowsecurity AND ({}) RETURNING oid",
                     written_tables(object)));
@@ -124,7 +125,7 @@ void run_as_owner(Session& session, const StaleObject& object, const Words& stat
 
 // ---- the plan ----
 
-// Only the first 100, for they go into the record.
+// Only the first 100, because they go into the record.
 std::string first_names(const Words& names) {
   constexpr std::ptrdiff_t kMostNames = 100;
   if (std::ssize(names) <= kMostNames) return joined(names, ", ");
@@ -161,10 +162,10 @@ void rehearse(Session& session, const StaleObject& object) {
 
 void describe_repairs(const std::string& database, const StaleObjects& objects, Words& lines) {
   constexpr std::array kTreatments{
-      "These indexes of the database {} are rebuilt, and not read until then: {}",
-      "These generated columns of the database {} are recomputed: {}",
-      "In these tables of the database {}, rows that no longer fit their partition are moved: {}",
-      "These CHECK constraints of the database {} are tested again: {}"};
+      "These indexes in database {} will be rebuilt, and not used until then: {}",
+      "These generated columns in database {} will be recomputed: {}",
+      "In these tables in database {}, rows that no longer belong in their partition will be moved: {}",
+      "These CHECK constraints in database {} will be revalidated: {}"};
   std::map<std::pair<std::string, StaleKind>, Words> names;
   for (const StaleObject& object : objects) {
     const bool is_relation = object.kind == StaleKind::kIndex || object.kind == StaleKind::kPartitionKey;
@@ -176,7 +177,7 @@ void describe_repairs(const std::string& database, const StaleObjects& objects, 
         fmt::format(fmt::runtime(kTreatments.at(static_cast<std::size_t>(why.second))), database, first_names(its)));
 }
 
-// As in "2 indexes of 40 MB are rebuilt and 1 GB of tables are read". Empty: nothing is to do.
+// As in "rebuilds 40 MB of indexes and scans 1 GB of tables". Empty if there is nothing to do.
 std::string cost_of(const StaleObjects& objects, bool blocks_clients) {
   std::uint64_t indexes = 0, index_bytes = 0, scans = 0, table_bytes = 0;
   for (const StaleObject& object : objects) {
@@ -194,10 +195,10 @@ std::string cost_of(const StaleObjects& objects, bool blocks_clients) {
 void describe_cost(const std::string& database, const StaleObjects& objects, Words& lines) {
   if (const std::string cost = cost_of(objects, true); !cost.empty())
     lines.push_back(fmt::format(
-        "the downtime of the database {} is longer: it accepts only superusers while the upgrade {}.", database, cost));
+        "database {} will have a longer downtime: it accepts only superusers while the upgrade {}.", database, cost));
   if (const std::string cost = cost_of(objects, false); !cost.empty())
-    lines.push_back(fmt::format("queries in the database {} can be slow at first: while clients work, the upgrade {}.",
-                                database, cost));
+    lines.push_back(fmt::format(
+        "queries in database {} may be slow at first: after clients are admitted, the upgrade {}.", database, cost));
 }
 
 // ---- the repair ----
@@ -212,7 +213,7 @@ class DatabaseRepair {
         session_(login_for_repairs(upgrade.node, database)),
         objects_(survey()) {}
 
-  // Returns why the database stays closed. Unique indexes come first: an UPDATE of a published table needs its key.
+  // Returns why the database stays blocked. Unique indexes come first: an UPDATE of a published table needs its key.
   Words open() {
     const auto limit = order_.connection_limits.find(database_);
     if (limit == order_.connection_limits.end() ||
@@ -230,8 +231,8 @@ class DatabaseRepair {
       session_.ask(opening);
     else
       reasons.push_back(
-          fmt::format("The database {} accepts only superusers. Fix that and repeat the command, or accept wrong query "
-                      "results by: {}",
+          fmt::format("Database {} still accepts only superusers. Fix these errors and repeat the command, or, if you "
+                      "accept wrong query results, run: {}",
                       database_, opening));
     return reasons;
   }
@@ -260,10 +261,10 @@ class DatabaseRepair {
     tell_progress(statement);
     if (const std::string failure = failure_of([&] { session_.ask(statement, kLongestStep); }); !failure.empty())
       found_.failures.push_back(fmt::format(
-          "the index {} of the database {} stays invalid. Fix this, and REINDEX it: {}", index, database_, failure));
+          "index {} in database {} is still invalid. Fix this error, then REINDEX it: {}", index, database_, failure));
   }
 
-  // One that is not ready for writes was left by a failed CREATE INDEX CONCURRENTLY.
+  // An index that is not ready for writes was left by a failed CREATE INDEX CONCURRENTLY, and is skipped.
   void rebuild_indexes(bool blocks_clients) {
     const std::set wanted(
         std::from_range,
@@ -280,7 +281,7 @@ class DatabaseRepair {
     Words failures;
     for (const StaleObject& object : objects_) {
       if (object.kind != kind || object.blocks_clients != blocks_clients) continue;
-      const std::string title = fmt::format("{} in the database {}", title_of(object), database_);
+      const std::string title = fmt::format("{} in database {}", title_of(object), database_);
       tell_progress("checking " + title);
       try {
         Words statements = statements_for_rows(session_, object, "true");
@@ -292,13 +293,14 @@ class DatabaseRepair {
         if (kind == StaleKind::kCheck && failure.sqlstate == kCheckViolation)
           invalidate_check(object, title);
         else
-          failures.push_back(fmt::format("{} cannot be evaluated again: {}", title, failure.what()));
+          failures.push_back(fmt::format("could not re-evaluate {}: {}", title, failure.what()));
       }
     }
     return failures;
   }
 
-  // The planner then no longer relies on it, and a dump can be restored. The second UPDATE makes sessions notice.
+  // The planner then no longer relies on the constraint, and a dump can be restored. The second UPDATE makes other
+  // sessions notice the change.
   void invalidate_check(const StaleObject& object, const std::string& title) {
     session_.ask(
         fmt::format("UPDATE pg_constraint SET convalidated = false WHERE oid = {}; "
@@ -347,16 +349,16 @@ void plan_repairs(const Upgrade& upgrade, const UpgradeOrder& order, const Priva
     describe_cost(database, objects, findings.losses);
     for (const StaleObject& object : objects) {
       if (const std::string why = failure_of([&] { rehearse(session, object); }); !why.empty())
-        findings.obstacles.push_back(fmt::format(
-            "{} in the database {} could not be rebuilt by its table's owner: {}. If a function needs a search_path, "
-            "give it one with ALTER FUNCTION ... SET",
-            title_of(object), database, why));
+        findings.obstacles.push_back(
+            fmt::format("{} in database {} could not be rebuilt as the table's owner: {}. If a function needs a "
+                        "search_path, set one with ALTER FUNCTION ... SET",
+                        title_of(object), database, why));
     }
     const Words columns = stale_text_search_columns(session, upgrade);
     if (columns.empty()) continue;
     const std::string stale = fmt::format(
         "PostgreSQL {} computes text search values differently, so searches can miss rows until you recompute these "
-        "columns of the database {}: {}",
+        "columns in database {}: {}",
         upgrade.to, database, first_names(columns));
     if (order.accepts_stale_text_search)
       findings.afterwards.push_back(stale);
@@ -371,7 +373,7 @@ Texts mark_stale_objects(const Upgrade& upgrade, const UpgradeOrder& order, cons
   Texts limits;
   if (order.stale_indexes.empty()) return limits;
   const PrivateServer server = new_server_on(upgrade, upgrade.new_data());
-  while_it_runs(server, settings, "the indexes that are to be rebuilt cannot be marked", [&] {
+  while_it_runs(server, settings, "could not mark the indexes that must be rebuilt", [&] {
     const Words databases = ask_column(quiet_login(server, "template1"), "SELECT datname FROM pg_database");
     for (const auto& [database, collations] : order.stale_indexes) {
       if (!has(databases, database)) continue;

@@ -14,13 +14,12 @@ namespace matriarch::operations {
 void plan_repairs(const Upgrade& upgrade, const UpgradeOrder& order, const PrivateServer& trial,
                   UpgradeCheckResult& findings);
 
-// In the new data, by a server that nobody else reaches. Returns the former connection limit of each database it
-// closes.
+// Runs in the new data, on a PrivateServer. Returns the previous connection limit of each database that it blocks.
 Texts mark_stale_objects(const Upgrade& upgrade, const UpgradeOrder& order, const Texts& settings);
 
 // Repairs the objects that block clients, and opens their databases.
 Aftercare repair_closed_databases(const Node& node, const UpgradeOrder& order);
-// Repairs all that is left, while clients work. Throws if a database has to stay closed.
+// Repairs all that is left, while clients work. Throws if a database has to stay blocked.
 Aftercare repair_the_rest(const Node& node, const UpgradeOrder& order);
 
 }  // namespace matriarch::operations

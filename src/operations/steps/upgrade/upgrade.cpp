@@ -13,7 +13,7 @@
 namespace matriarch::operations {
 namespace {
 
-// Where the new programs are: beside the old ones, if they are there. Red Hat's old ones have no version in their path.
+// The new binaries: next to the old ones, if they exist there. Red Hat's old binaries have no version in their path.
 fs::path programs_after(const fs::path& old_bin, const std::string& from, const std::string& to) {
   fs::path beside = boost::replace_all_copy(old_bin.string(), from, to);
   if (beside != old_bin && fs::exists(beside)) return beside;
@@ -60,7 +60,7 @@ void Upgrade::initdb(const fs::path& data, const fs::path& wal) const {
   run_initdb(new_bin, data, options);
 }
 
-// Only pg_resetwal tells the version of the catalogs without a cluster: it shows what it would make of an empty one.
+// Only pg_resetwal prints the catalog version without a cluster, when it shows what it would make of an empty one.
 std::string Upgrade::name_in_tablespaces(const std::string& version) const {
   const Scratch scratch;
   const fs::path& empty = scratch.path();
@@ -98,7 +98,7 @@ node_files::FileTexts Upgrade::file_with(const fs::path& bin_dir) const {
   if (!text) throw Failure(text.error());
   const auto changed = has_key ? node_files::with_value(*text, key, json::value(bin_dir.string()))
                                : node_files::with_key_beside(*text, key, "bin_dir", bin_dir);
-  if (!changed) throw Failure("it is no plain line of its own in " + path);
+  if (!changed) throw Failure("the setting is not on a simple line of its own in " + path);
   return {{path, *changed}};
 }
 

@@ -1,6 +1,6 @@
-// One member's major upgrade: its two sets of programs, and its directories.
+// One member's major upgrade: its old and new binaries, and its directories.
 //
-// The new data grows in the work directory, and its WAL below pg_wal. Then the server's state is exchanged by name
+// The new data is built in the work directory, and its WAL below pg_wal. Then the server's state is exchanged by name
 // (places.hpp), so the data directory and pg_wal stay where they are.
 #pragma once
 
@@ -32,15 +32,16 @@ struct Upgrade {
 
   // `wal` empty: inside `data`.
   void initdb(const fs::path& data, const fs::path& wal) const;
-  // What these programs call their directory in each tablespace, as "PG_17_202406281".
+  // The name of that version's directory in each tablespace, such as "PG_17_202406281".
   std::string name_in_tablespaces(const std::string& version) const;
   // That directory in each tablespace that `data` links to.
   std::vector<fs::path> in_tablespaces(const fs::path& data, const std::string& version) const;
   // A directory that has nothing but the control file that pg_upgrade has renamed in `data`, under its proper name.
   fs::path with_old_control_file(const fs::path& data) const;
-  // The node's file with these programs. Throws Failure if it is not ours to change.
+  // The node's configuration file with this bin_dir. Throws Failure if Matriarch may not edit the file.
   node_files::FileTexts file_with(const fs::path& bin_dir) const;
-  // Makes the agent use these programs from its next start on: by that file, or else by a note beside the data.
+  // Makes the agent use these binaries from its next start on, through that file or else a file next to the data
+  // directory.
   void use_programs(const fs::path& bin_dir) const;
 };
 

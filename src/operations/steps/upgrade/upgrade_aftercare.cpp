@@ -1,4 +1,4 @@
-// What is left of an upgrade when the cluster serves again.
+// The rest of an upgrade, after the cluster is online again.
 #include <set>
 
 #include "host/debian_cluster.hpp"
@@ -13,9 +13,9 @@
 namespace matriarch::operations {
 namespace {
 
-// A standby has no file of an unlogged table, and a temporary one is its session's business.
+// A standby has no file for an unlogged table, and a temporary table belongs to its session.
 constexpr const char* kRelationsWithoutFile = R"(
-SELECT format('%s in the database %s (%s)', oid::regclass, current_database(), pg_relation_filepath(oid)) FROM pg_class
+SELECT format('%s in database %s (%s)', oid::regclass, current_database(), pg_relation_filepath(oid)) FROM pg_class
 WHERE (relpersistence = 'p' OR relpersistence = 'u' AND NOT pg_is_in_recovery())
   AND pg_relation_filepath(oid) IS NOT NULL AND (pg_stat_file(pg_relation_filepath(oid), true)).size IS NULL)";
 
@@ -33,8 +33,8 @@ std::set<std::string> unarchived_files(const fs::path& wal, model::Lsn checkpoin
   return files;
 }
 
-// Classes 58 and XX of "PostgreSQL Error Codes": a file is missing or unreadable, or its content is wrong. Without a
-// code the session has died of it.
+// Classes 58 and XX of "PostgreSQL Error Codes": a file is missing or unreadable, or its content is wrong. No code
+// means that the session has crashed.
 bool tells_of_damage(const QueryFailed& failure) {
   return failure.sqlstate.empty() || failure.sqlstate.starts_with("XX") || failure.sqlstate.starts_with("58");
 }
@@ -49,7 +49,7 @@ void analyze_table_by_table(const Node& node, const std::string& which, Aftercar
         session.ask("ANALYZE " + table, kLongestStep);
       } catch (const QueryFailed& failure) {
         (tells_of_damage(failure) ? found.damage : found.failures)
-            .push_back(fmt::format("{} in the database {}: {}", table, database, failure.what()));
+            .push_back(fmt::format("{} in database {}: {}", table, database, failure.what()));
         if (failure.sqlstate.empty()) return;
       }
     }
@@ -62,11 +62,12 @@ void await_own_server(const Node& node) {
     failure = failure_of([&] { ask(node.login(), "SELECT"); });
     if (failure.empty()) return;
   }
-  throw Failure("the old data stays until the new server runs here, and `why` tells what it waits for: " + failure);
+  throw Failure("the old data is kept until the new server is running on this member (run `why` for the reason): " +
+                failure);
 }
 
-// The old system's WAL up to the checkpoint at which it stopped serving, as far as the archive lacks it.
-// REQUIRES: the repository has not been told of the new system, for then it refuses the old.
+// Archives the old version's remaining WAL, up to its shutdown checkpoint.
+// REQUIRES: the new system identifier is not registered in the repository yet, which would then reject the old WAL.
 void archive_old_wal(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   const fs::path data = upgrade.former_data(), wal = upgrade.former_wal();
@@ -80,14 +81,14 @@ void archive_old_wal(const Node& node, const UpgradeOrder& order) {
     const fs::path mark = wal / "archive_status" / file;
     if (const std::string failure = failure_of([&] { tool->push_wal(wal / file, stand_in); }); !failure.empty())
       throw Failure(
-          fmt::format("the archive does not take the last WAL of PostgreSQL {}. Mend it, or give that WAL up by "
-                      "removing the files *.ready in {}: {}: {}",
+          fmt::format("could not archive the last WAL of PostgreSQL {}. Fix the error, or discard that WAL by removing "
+                      "the *.ready files in {}: {}: {}",
                       upgrade.from, mark.parent_path().string(), file, failure));
     must(system::rename_durably(mark.string() + ".ready", mark.string() + ".done"));
   }
 }
 
-// A standby may still be copied, so no commit waits for one.
+// A standby may still be taking its base backup, so no commit waits for one.
 void analyze_all(const Upgrade& upgrade, const std::string& options) {
   Words environment = upgrade.node.environment();
   for (std::string& variable : environment) {
@@ -101,8 +102,8 @@ void analyze_roughly(const Node& node, const UpgradeOrder& order) {
   if (std::stoi(order.to) < 18) analyze_all(Upgrade(node, order), " -c default_statistics_target=10");
 }
 
-// vacuumdb gives up at its first error, and does not tell of which kind that is. Before 19 it leaves partitioned
-// tables out, as autovacuum does.
+// vacuumdb gives up at its first error, and does not report the error's class. Before 19 it skips partitioned tables,
+// as autovacuum does.
 Aftercare analyze(const Node& node, const UpgradeOrder& order) {
   Aftercare found;
   const bool has_passed = failure_of([&] { analyze_all(Upgrade(node, order), ""); }).empty();
@@ -116,7 +117,7 @@ Words relations_without_file(const Node& node) {
   for (const std::string& database : node.databases()) {
     const Words first = ask_column(node.login(database), kRelationsWithoutFile);
     if (first.empty()) continue;
-    // One that was dropped or rewritten during the first look is not in the second.
+    // A relation that was dropped or rewritten during the first query does not appear in the second.
     for (const std::string& relation : ask_column(node.login(database), kRelationsWithoutFile)) {
       if (has(first, relation) && missing.size() < 10) missing.push_back(relation);
     }
@@ -136,12 +137,12 @@ void require_file_of_each_relation(const Node& node) {
   }
   if (!missing.empty())
     throw Failure(
-        fmt::format("these have no file, so the old data stays in {} and in the tablespaces. Put the files back "
-                    "from there, or drop the relations; `reinit` mends a standby: {}",
+        fmt::format("these relations have no file, so the old data is kept in {} and in the tablespaces. Copy the "
+                    "files back from there, or drop the relations; on a standby, use `reinit`: {}",
                     node.work().string(), fmt::join(missing, "; ")));
 }
 
-// The relations are not checked on the way back to the standby that was kept, for that one has the old data.
+// The relations are not checked in a rollback to the standby that was kept back, since that standby has the old data.
 void remove_old_data(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   if (major_version_in(node.data()) != upgrade.to) return;

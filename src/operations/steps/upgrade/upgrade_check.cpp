@@ -1,4 +1,5 @@
-// All that can be tried of an upgrade while the cluster serves. Each check throws Failure with the remedy.
+// Everything about an upgrade that can be tested while the cluster is online. Each check throws Failure with the
+// remedy.
 #include <fstream>
 
 #include "host/packages.hpp"
@@ -20,12 +21,12 @@
 namespace matriarch::operations {
 namespace {
 
-// ---- trials on an empty cluster of the new version; its server runs ----
+// ---- tests on a running, empty cluster of the new version ----
 
-// The agent writes it for PostgreSQL 12, and its successor for later versions.
+// The agent writes this parameter for PostgreSQL 12, and its successor for later versions.
 constexpr std::string_view kTranslatedParameter = "wal_keep_segments";
 
-// A dump creates each extension in its newest version. pg_upgrade keeps the present one, which the site's views may
+// A dump creates each extension in its newest version. pg_upgrade keeps the current one, which the user's views may
 // need.
 void keep_versions_of_extensions(const Upgrade& upgrade, const PrivateServer& trial, const fs::path& dump,
                                  const fs::path& to) {
@@ -46,7 +47,7 @@ FROM pg_extension)")) {
     if (versions.contains(line)) here = versions.at(line);
     if (here.contains(line)) line.insert(line.size() - 1, " VERSION " + sql_literal(here.at(line)));
   }
-  if (!changed.flush()) throw Failure("cannot write " + to.string());
+  if (!changed.flush()) throw Failure("could not write " + to.string());
 }
 
 void try_parameters(const Upgrade& upgrade, const PrivateServer& trial) {
@@ -57,7 +58,7 @@ void try_parameters(const Upgrade& upgrade, const PrivateServer& trial) {
   }
   refuse_for(ask_column(
       trial.login(),
-      fmt::format("SELECT format('PostgreSQL {} has no parameter %s, which stands in %s: remove it where it is "
+      fmt::format("SELECT format('PostgreSQL {} has no parameter %s, which is set in %s: remove it where it is "
                   "configured', key, value) FROM json_each_text({}) WHERE current_setting(key, true) IS NULL",
                   upgrade.to, sql_literal(json::serialize(files)))));
 }
@@ -69,14 +70,15 @@ void try_extensions(const Upgrade& upgrade, const PrivateServer& trial) {
     for (const std::string& name : ask_column(upgrade.node.login(database), "SELECT extname FROM pg_extension")) {
       if (!has(available, name))
         reasons.push_back(
-            fmt::format("PostgreSQL {} lacks the extension {} of the database {}: install its package, or drop it",
+            fmt::format("PostgreSQL {} does not have extension {}, which database {} uses: install its package, or "
+                        "drop the extension",
                         upgrade.to, name, database));
     }
   }
   refuse_for(reasons);
 }
 
-// Empty if the schema can be dumped without harm to the server that serves.
+// Empty if the schema can be dumped without disturbing the live server.
 std::string why_schema_is_not_tried(const Upgrade& upgrade) {
   for (const std::string& database : upgrade.node.databases()) {
     const Words row = ask(upgrade.node.login(database), R"(
@@ -86,15 +88,15 @@ FROM (SELECT count(*) / (current_setting('max_connections')::int + current_setti
                           .at(0);
     if (row[0] == "t")
       return fmt::format(
-          "the schema was not tried: a dump of {} could use up the server's locks, and fail your clients' statements. "
-          "pg_upgrade may fail for the same reason, and the upgrade then goes back: raise max_locks_per_transaction to "
-          "{}",
+          "the schema was not tested: a dump of {} could exhaust the server's locks, and make your clients' statements "
+          "fail. pg_upgrade may fail for the same reason, which rolls the upgrade back: raise "
+          "max_locks_per_transaction to {}",
           database, row[1]);
   }
   return {};
 }
 
-// pg_upgrade --check restores nothing: a view on a catalog that has changed would fail only when all is stopped.
+// pg_upgrade --check restores nothing, so a view on a changed catalog would fail only during the downtime.
 void try_schema(const Upgrade& upgrade, const PrivateServer& trial) {
   const fs::path dump = trial.data.parent_path() / "dump.sql", schema = trial.data.parent_path() / "schema.sql";
   run({upgrade.new_bin / "pg_dumpall", "--schema-only", "--no-tablespaces", "--no-subscriptions", "--no-role-passwords",
@@ -106,7 +108,8 @@ void try_schema(const Upgrade& upgrade, const PrivateServer& trial) {
     const auto error = line.find("ERROR:");
     if (error != std::string_view::npos && !line.ends_with("already exists") && reasons.size() < 10)
       reasons.push_back(
-          fmt::format("the schema does not load: {}; install the newest minor version, or change that object",
+          fmt::format("the schema cannot be loaded into the new version: {}; install its newest minor release, or "
+                      "change that object",
                       postgres::trim(line.substr(error + 6))));
   };
   run({upgrade.new_bin / "psql", "-Xq", "-h", trial.home, "-p", "5432", "-U", trial.user, "-d", "postgres", "-f",
@@ -127,16 +130,15 @@ Words extensions_without_update(const Upgrade& upgrade, const PrivateServer& tri
                                                  "(SELECT FROM pg_extension_update_paths({0}) WHERE source = {1} "
                                                  "AND target = default_version AND path IS NOT NULL)",
                                                  sql_literal(extension[0]), sql_literal(extension[1]))))
-        stuck.push_back(
-            fmt::format("the extension {} of the database {} has no update from {} to {}, and may not work until it is "
-                        "created anew",
-                        extension[0], database, extension[1], version));
+        stuck.push_back(fmt::format(
+            "extension {} in database {} has no update path from {} to {}, and may not work until it is recreated",
+            extension[0], database, extension[1], version));
     }
   }
   return stuck;
 }
 
-// Loads, one by one, those that ALTER DATABASE and ALTER ROLE ask for. REQUIRES: the trial was started.
+// Loads, one by one, the libraries that ALTER DATABASE and ALTER ROLE preload. REQUIRES: the trial was started.
 void try_libraries_of_sessions(const Upgrade& upgrade, const ServerTrial& trial) {
   for (const std::string& setting : ask_column(upgrade.node.login(), R"(
 SELECT DISTINCT format('%I = %s', split_part(setting, '=', 1), (SELECT string_agg(quote_literal(btrim(name, ' "')), ', ')
@@ -145,10 +147,10 @@ FROM pg_db_role_setting, unnest(setconfig) setting WHERE setting ~ '^(session|lo
     trial.log_in(setting);
 }
 
-// pg_upgrade reads such a name in the encoding of its database, and creates it in that of template1.
+// pg_upgrade reads a non-ASCII name in the encoding of its database, and creates it in that of template1.
 void check_names_of_databases(const Node& node) {
   refuse_for(ask_column(node.login(), R"(
-SELECT format('pg_upgrade would garble the name of the database %s, whose encoding is %s: rename it to ASCII for the upgrade',
+SELECT format('pg_upgrade would garble the name of database %s, whose encoding is %s: rename it to ASCII for the upgrade',
   datname, pg_encoding_to_char(encoding)) FROM pg_database
 WHERE datname ~ '[^ -~]' AND encoding <> 0 AND (SELECT encoding FROM pg_database WHERE datname = 'template0') NOT IN (0, encoding))"));
 }
@@ -157,13 +159,13 @@ WHERE datname ~ '[^ -~]' AND encoding <> 0 AND (SELECT encoding FROM pg_database
 
 void check_programs(const Upgrade& upgrade) {
   if (!fs::exists(upgrade.new_bin / "pg_upgrade"))
-    throw Failure(fmt::format("{} has no pg_upgrade: {}, or name its programs with --bin-dir", upgrade.new_bin.string(),
-                              host::how_to_install(std::stoi(upgrade.to))));
+    throw Failure(fmt::format("{} has no pg_upgrade: {}, or specify its binaries with --bin-dir",
+                              upgrade.new_bin.string(), host::how_to_install(std::stoi(upgrade.to))));
   const int version =
       postgres::parse_version_output(run({upgrade.new_bin / "postgres", "--version"})).value_or(0) / 10000;
   if (std::to_string(version) != upgrade.to)
-    throw Failure(
-        fmt::format("{} has PostgreSQL {}: name the new programs with --bin-dir", upgrade.new_bin.string(), version));
+    throw Failure(fmt::format("{} contains PostgreSQL {}: specify the new binaries with --bin-dir",
+                              upgrade.new_bin.string(), version));
 }
 
 // Purging a PostgreSQL package on Debian runs pg_dropcluster for each directory in /etc/postgresql/VERSION, which
@@ -176,11 +178,11 @@ void check_configuration_files(const Upgrade& upgrade) {
     const std::string version = of_version.filename();
     if (of_version.parent_path() == "/etc/postgresql" && version != upgrade.to &&
         fs::exists(directory / "postgresql.conf"))
-      throw Failure(fmt::format(
-          "purging the package postgresql-{} would delete {}. Copy {} to a directory outside {} with `cp -a`, name the "
-          "copy in postgresql.config_dir (and in hba_file and ident_file, if you have set them), and restart the "
-          "service",
-          version, file, directory.string(), of_version.string()));
+      throw Failure(
+          fmt::format("purging the package postgresql-{} would delete {}. Copy {} to a directory outside {} with `cp "
+                      "-a`, point postgresql.config_dir at the copy (and hba_file and ident_file, if you have set "
+                      "them), and restart the service",
+                      version, file, directory.string(), of_version.string()));
   }
 }
 
@@ -191,19 +193,19 @@ void check_room(const Upgrade& upgrade) {
     catalogs += std::stoull(
         ask_one(node.login(database),
                 "SELECT sum(pg_relation_size(oid)) FROM pg_class WHERE oid < 16384 AND relname !~ '^pg_largeobject'"));
-  require_room(node.data(), 3 * catalogs);  // themselves, their WAL, and what is sent
+  require_room(node.data(), 3 * catalogs);  // the catalogs, their WAL, and the copy for the standbys
   if (const std::uint64_t wal = catalogs + 3 * upgrade.wal_segment_size();
       must(system::free_space(node.data() / "pg_wal")) < wal)
-    throw Failure(
-        fmt::format("{} needs {} MB for the new WAL: make room", (node.data() / "pg_wal").string(), wal >> 20U));
+    throw Failure(fmt::format("not enough disk space: {} needs {} MB for the new WAL",
+                              (node.data() / "pg_wal").string(), wal >> 20U));
 }
 
-// After --keep-back, any member may have the newest data when the upgrade is taken back.
+// With --keep-back, any member may have the newest data when the upgrade is rolled back.
 void check_room_aside(const Node& node) {
   for (const fs::path& directory : places_aside(node, ".before-rollback-trial")) try_directory(directory);
 }
 
-// The new system begins with timeline 1 again, and must not meet the files of the old.
+// The new cluster starts with timeline 1 again, so its WAL files must not mix with the old cluster's.
 void check_archive(const Upgrade& upgrade, const PrivateServer& trial) {
   const Node& node = upgrade.node;
   const Words archiving = ask(node.login(), R"(
@@ -212,34 +214,35 @@ SELECT current_setting('archive_command') NOT IN ('', '(disabled)', 'true', '/bi
                               .at(0);
   if (!archiving[1].empty())
     throw Failure(
-        fmt::format("the archive of the library {} would get WAL of two systems: take archive_library out for "
-                    "the upgrade, and give it a new archive afterwards",
+        fmt::format("archive_library {} would archive the WAL of the old and the new cluster to the same place: unset "
+                    "it for the upgrade, and configure a new archive afterwards",
                     archiving[1]));
   if (node.settings.dynamic.backup.stanza.empty()) {
     if (archiving[0] == "t" || node.settings.postgresql.recovery_conf.contains("restore_command"))
       throw Failure(
-          "the archive would get WAL of two systems: run `backup setup` if it is pgBackRest's, else take "
-          "archive_command and restore_command out for the upgrade");
+          "the WAL of the old and the new cluster would go to the same archive: run `backup setup` if the archive is "
+          "pgBackRest's, or else unset archive_command and restore_command for the upgrade");
     return;
   }
   const std::string failure =
       failure_of([&] { backup_tool(node)->try_on(trial.data, trial.data.parent_path() / "repository"); });
   if (!failure.empty())
-    throw Failure(fmt::format("pgBackRest does not know PostgreSQL {}: install a newer one ({})", upgrade.to,
+    throw Failure(fmt::format("pgBackRest does not support PostgreSQL {}: install a newer pgBackRest ({})", upgrade.to,
                               postgres::lines_of(failure).front()));
 }
 
-// On the standby that is kept back: throws if it could not lead with the old version.
+// On the standby that is kept back: throws if it could not become the primary with the old version.
 void check_kept_standby(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   if (node.settings.tags.nofailover())
     throw Failure(
-        "it may never lead, by its tag nofailover or failover_priority, and so is no way back: change the tag, "
-        "or keep another standby back");
-  if (major_version_in(node.data()) != upgrade.from) throw Failure("it has no data of PostgreSQL " + upgrade.from);
+        "its tag nofailover or failover_priority forbids a promotion, so it cannot be used for a rollback: change the "
+        "tag, or keep another standby back");
+  if (major_version_in(node.data()) != upgrade.from)
+    throw Failure("this member has no data directory of PostgreSQL " + upgrade.from);
   if (const std::string failure = failure_of([&] { control_of(upgrade.old_bin, node.data()); }); !failure.empty())
     throw Failure(
-        fmt::format("the way back needs PostgreSQL {} in {}: {}", upgrade.from, upgrade.old_bin.string(), failure));
+        fmt::format("a rollback needs PostgreSQL {} in {}: {}", upgrade.from, upgrade.old_bin.string(), failure));
 }
 
 // ---- the steps ----
@@ -250,20 +253,20 @@ class UpgradeCheck {
   UpgradeCheck(const Node& node, const UpgradeOrder& order) : order_(order), upgrade_(node, order) {}
 
   UpgradeCheckResult run() {
-    if (is(order_.keep_back)) passes("the way back", [&] { check_kept_standby(node(), order_); });
+    if (is(order_.keep_back)) passes("that a rollback is possible", [&] { check_kept_standby(node(), order_); });
     if (is(order_.primary)) passes("logical replication", [&] { refuse_for(obstacles_in_replication(node())); });
-    if (is(order_.primary)) passes("names", [&] { check_names_of_databases(node()); });
+    if (is(order_.primary)) passes("database names", [&] { check_names_of_databases(node()); });
     if (!is(order_.primary)) note_checksums();
     passes("the configuration files", [&] { check_configuration_files(upgrade_); });
-    const bool has_programs = passes("programs", [&] { check_programs(upgrade_); });
+    const bool has_programs = passes("binaries", [&] { check_programs(upgrade_); });
     const bool has_plain_paths = passes("paths", [&] { require_plain_paths(upgrade_); });
     if (passes("mounts", [&] { require_movable(node().data()); }) && has_programs && has_plain_paths) {
-      if (passes("room", [&] { check_room(upgrade_); })) try_new_version();
+      if (passes("disk space", [&] { check_room(upgrade_); })) try_new_version();
     }
     if (const std::string why = failure_of([&] { upgrade_.file_with(upgrade_.new_bin); }); !why.empty())
       found_.afterwards.push_back(
-          fmt::format("after the upgrade, set postgresql.bin_dir of {} to {} yourself, also for new members ({}). A "
-                      "note beside its data says so until then.",
+          fmt::format("after the upgrade, set postgresql.bin_dir on {} to {} yourself, and also on new members ({}). "
+                      "Until then, a file next to its data directory overrides the setting.",
                       node().settings.name.text, upgrade_.new_bin.string(), why));
     found_.bin_dirs = {{"old", upgrade_.old_bin}, {"new", upgrade_.new_bin}};
     return found_;
@@ -284,10 +287,10 @@ class UpgradeCheck {
     const std::string own = ask_one(node().login(), "SHOW data_checksums"), of_primary = upgrade_.old.checksums;
     if (is(order_.keep_back) && own == "off" && of_primary == "on")
       found_.losses.emplace_back(
-          fmt::format("after a --rollback no member has data checksums, because {} has none", order_.keep_back));
+          fmt::format("after a --rollback, no member will have data checksums, because {} has none", order_.keep_back));
     if (!is(order_.keep_back) && own != of_primary)
       found_.losses.emplace_back(
-          fmt::format("{} will be copied anew: its data checksums are {}, and the primary's are {}",
+          fmt::format("{} will be reinitialized: its data checksums are {}, and the primary's are {}",
                       node().settings.name.text, own, of_primary));
   }
 
@@ -316,9 +319,9 @@ class UpgradeCheck {
       });
       passes("indexes and generated columns", [&] { plan_repairs(upgrade_, order_, server, found_); });
     }
-    if (knows_parameters && passes("the site's files", [&] { trial.start(); })) {
-      passes("logins", [&] { try_libraries_of_sessions(upgrade_, trial); });
-      passes("plugins and origins", [&] { try_replication_on(node(), server); });
+    if (knows_parameters && passes("server startup with your configuration", [&] { trial.start(); })) {
+      passes("connections", [&] { try_libraries_of_sessions(upgrade_, trial); });
+      passes("output plugins and replication origins", [&] { try_replication_on(node(), server); });
     }
   }
 
@@ -333,7 +336,8 @@ ServerFacts describe_for_upgrade(const Node& node) {
 
 UpgradeCheckResult check_upgrade(const Node& node, const UpgradeOrder& order) {
   if (order.edition != kEditionOfUpgrade)
-    throw Failure("this member runs another release of Matriarch than the command: install the same one on every node");
+    throw Failure(
+        "this member runs a different Matriarch release than the command: install the same release on every node");
   const system::Fd lock = node.lock("check");
   return UpgradeCheck(node, order).run();
 }

@@ -1,5 +1,5 @@
-// A new copy of the primary for a held member whose data is of no use. The agent's own copy would replace the whole
-// directory; this one replaces the server's state, and the site's files stay.
+// A new base backup for a held member whose data is unusable. The agent's own reinitialization would replace the whole
+// directory; this one replaces only the server's state, and the user's files stay.
 #include <boost/algorithm/string/replace.hpp>
 
 #include "operations/steps/places.hpp"
@@ -22,14 +22,14 @@ fs::path note_of_tablespaces(const Upgrade& upgrade) {
   return upgrade.node.work() / "tablespaces";
 }
 
-// The directory of the present data in each, by OID.
+// The current data's directory in each tablespace, by OID.
 Texts remembered_tablespaces(const Upgrade& upgrade) {
   return json::value_to<Texts>(read_json_file(note_of_tablespaces(upgrade)));
 }
 
 void remove_present_state(const Upgrade& upgrade) {
   const fs::path data = upgrade.node.data();
-  fs::remove(data / "global/pg_control");  // first: what is left after a kill cannot be started
+  fs::remove(data / "global/pg_control");  // first, so that what a kill leaves cannot be started
   for (const auto& [oid, directory] : remembered_tablespaces(upgrade)) remove_ours(directory);
   remove_wal(data / "pg_wal");
   for (const fs::path& entry : std::vector<fs::path>(fs::directory_iterator(data), {})) {
@@ -46,7 +46,7 @@ void take_base_backup(const Upgrade& upgrade, const fs::path& bin_dir, const Ser
                               ? model::postgres_url(remote->host, remote->port, settings.postgresql.database)
                               : upgrade.node.store.leader_url;
   const auto login = postgres::source_conninfo(settings, {.conn_url = url}, settings.postgresql.replication);
-  if (!login) throw Failure("there is no primary to copy from: see `status`");
+  if (!login) throw Failure("there is no primary to take a base backup from: see `status`");
   ServerControl local(upgrade.node);
   const postgres::HandedConninfo handed = must(local.finish(postgres::hand_to_tool(*local.server(), *login)));
   remove_ours(into);
@@ -82,7 +82,7 @@ void move_copy_in(const Upgrade& upgrade, const Texts& places, const fs::path& c
   }
   fs::remove(copy / "standby.signal");  // the source may be a standby
   must(system::write_atomically(data / "standby.signal", ""));
-  // The member has lost its whole directory: then the primary's configuration is better than none.
+  // If the member has lost its whole directory, the primary's configuration is better than none.
   if (!fs::exists(data / "postgresql.auto.conf")) {
     move_entries(copy, data, [&](const fs::path& entry) {
       return !is_server_state(entry.filename().native()) && !fs::exists(fs::symlink_status(data / entry.filename()));
@@ -98,7 +98,7 @@ bool is_fresh_copy_of(const ServerFacts& source, const fs::path& bin_dir, const 
          control_of(bin_dir, data).system_id.text == source.system_id;
 }
 
-// Notes where this member has its tablespaces. To be called before their links go.
+// Records where this member has its tablespaces. Must be called before their links are removed.
 void remember_tablespaces(const Upgrade& upgrade) {
   if (fs::exists(note_of_tablespaces(upgrade))) return;
   const fs::path data = upgrade.node.data();
@@ -111,7 +111,7 @@ void remember_tablespaces(const Upgrade& upgrade) {
   must(system::write_atomically(note_of_tablespaces(upgrade), json::serialize(directories)));
 }
 
-// Removes the present state first, to make room. After a kill it begins again, unless the copy was complete.
+// Removes the current state first, to free disk space. After a kill it starts again, unless the copy was complete.
 void copy_anew(const Upgrade& upgrade, const fs::path& bin_dir, const ServerFacts& source) {
   const fs::path work = upgrade.node.work(), growing = work / "copying", complete = work / "copy";
   if (is_fresh_copy_of(source, bin_dir, upgrade)) return;
@@ -135,12 +135,13 @@ void copy_anew(const Upgrade& upgrade, const fs::path& bin_dir, const ServerFact
 void copy_from_primary(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   const fs::path bin_dir = order.source.version == upgrade.to ? upgrade.new_bin : upgrade.old_bin;
-  if (server_runs(node.bin_dir(), node.data())) throw Failure("a server runs on this member's data: stop it");
+  if (server_runs(node.bin_dir(), node.data()))
+    throw Failure("a server is running on this member's data directory: stop it");
   copy_anew(upgrade, bin_dir, order.source);
   upgrade.use_programs(bin_dir);
 }
 
-// Before a rollback replaces it by a copy.
+// Moves the data aside before a rollback replaces it with a base backup.
 KeptData keep_upgraded_data(const Node& node, const UpgradeOrder& order) {
   const std::string suffix = fmt::format(".before-rollback-{}", order.began);
   remember_tablespaces(Upgrade(node, order));

@@ -7,7 +7,8 @@
 namespace matriarch::operations {
 namespace {
 
-// The old state while it is on its way out or back. Its name tells whose the files in the data directory are.
+// The old state while it is being moved out or back. This directory's name shows which version the files in the data
+// directory belong to.
 fs::path moving_data(const Upgrade& upgrade) {
   return upgrade.node.work() / "moving";
 }
@@ -29,9 +30,9 @@ void remove_new_directories(const Upgrade& upgrade) {
 void try_directory(const fs::path& directory) {
   std::error_code error;
   if (!fs::create_directory(directory, error))
-    throw Failure(error ? fmt::format("{} cannot be made ({}): let PostgreSQL's user write there", directory.string(),
-                                      error.message())
-                        : directory.string() + " is in the way: move it away");
+    throw Failure(error ? fmt::format("could not create {} ({}): give PostgreSQL's user write access there",
+                                      directory.string(), error.message())
+                        : directory.string() + " already exists: move it away");
   fs::remove(directory);
 }
 
@@ -40,7 +41,7 @@ void require_free_places(const Upgrade& upgrade) {
   for (const fs::path& directory : upgrade.in_tablespaces(upgrade.node.data(), upgrade.to)) {
     if (fs::exists(fs::symlink_status(directory)))
       reasons.push_back(
-          fmt::format("{} is not of this upgrade, which needs that name: if a rehearsal has left it, "
+          fmt::format("{} already exists, and the upgrade needs that name: if it is left over from a test upgrade, "
                       "remove it or move it away",
                       directory.string()));
   }
@@ -50,7 +51,7 @@ void require_free_places(const Upgrade& upgrade) {
 void try_places(const Upgrade& upgrade, const fs::path& scratch) {
   const fs::path data = upgrade.node.data();
   for (const fs::path& left : {upgrade.former_data(), moving_data(upgrade)}) {
-    if (fs::exists(left)) throw Failure(left.string() + " is left of another upgrade: remove it");
+    if (fs::exists(left)) throw Failure(left.string() + " is left over from another upgrade: remove it");
   }
   require_free_places(upgrade);
   for (const fs::path& directory : upgrade.in_tablespaces(data, upgrade.to)) try_directory(directory);
@@ -60,15 +61,16 @@ void try_places(const Upgrade& upgrade, const fs::path& scratch) {
                     " is a mount point among PostgreSQL's own files: mount that disk at the tablespace's directory");
   }
   try_directory(upgrade.former_wal());
-  // A database that is a link to another disk would come back onto this one, where its files cannot be linked.
+  // A database directory that links to another disk would be recreated on this disk, where its files cannot be
+  // hard-linked.
   for (const fs::path& entry : fs::directory_iterator(data / "base")) {
     if (!fs::exists(entry / "PG_VERSION")) continue;
     std::error_code error;
     fs::create_hard_link(entry / "PG_VERSION", scratch / "link", error);
     if (error)
       throw Failure(
-          fmt::format("the files of {} cannot be linked to {} ({}): move them to the data directory's disk, "
-                      "or into a tablespace",
+          fmt::format("the files of {} cannot be hard-linked to {} ({}): move them to the data directory's disk, or "
+                      "into a tablespace",
                       entry.string(), scratch.string(), error.message()));
     fs::remove(scratch / "link");
   }
@@ -88,7 +90,7 @@ void move_state_in(const Node& node, const fs::path& data) {
 void exchange_data(const Upgrade& upgrade) {
   const fs::path data = upgrade.node.data(), moving = moving_data(upgrade);
   if (!fs::exists(upgrade.former_data())) {
-    if (major_version_in(upgrade.new_data()) != upgrade.to) throw Failure("this member has no new data");
+    if (major_version_in(upgrade.new_data()) != upgrade.to) throw Failure("this member has no upgraded data");
     must(system::make_private_directory(moving));
     must(system::sync_path(upgrade.node.work()));
     move_wal_files(data / "pg_wal", upgrade.former_wal());
@@ -104,9 +106,9 @@ bool is_exchange_begun(const Upgrade& upgrade) {
 
 bool new_server_has_run(const Upgrade& upgrade, model::Lsn after_upgrade) {
   const fs::path data = upgrade.node.data();
-  // Without the old state beside it, new data can only be that of an upgrade which has been completed.
+  // Without the old state next to it, new data can only be from an upgrade that has been completed.
   if (!fs::exists(upgrade.former_data())) return major_version_in(data) == upgrade.to;
-  if (!fs::exists(data / "global/pg_control")) return false;  // on its way in or out
+  if (!fs::exists(data / "global/pg_control")) return false;  // it is being moved in or out
   if (server_runs(upgrade.new_bin, data)) return true;
   const model::ControlData control = control_of(upgrade.new_bin, data);
   return control.cluster_state != "shut down" || control.checkpoint_lsn != after_upgrade;
@@ -129,7 +131,8 @@ void exchange_back(const Upgrade& upgrade) {
 
 void discard_new_data(const Upgrade& upgrade) {
   const fs::path data = upgrade.node.data();
-  if (major_version_in(data) != upgrade.from) throw Failure(data.string() + " is not of PostgreSQL " + upgrade.from);
+  if (major_version_in(data) != upgrade.from)
+    throw Failure(data.string() + " is not a data directory of PostgreSQL " + upgrade.from);
   stop_server(upgrade.new_bin, upgrade.new_data(), "immediate");
   if (fs::exists(upgrade.new_data()) && !fs::exists(upgrade.node.work() / "untouched")) {
     for (const fs::path& directory : upgrade.in_tablespaces(data, upgrade.to)) remove_ours(directory);

@@ -36,10 +36,10 @@ SELECT format('SELECT pg_replication_origin_create(%1$L) WHERE pg_replication_or
 FROM pg_replication_origin LEFT JOIN pg_replication_origin_status ON local_id = roident WHERE roname !~ '^pg_[0-9_]+$')";
 
 constexpr const char* kTablesInTheMiddle = R"(
-SELECT format('the subscription %s is still copying the table %s of the database %s: wait until that has ended', subname, srrelid::regclass, current_database())
+SELECT format('subscription %s is still copying table %s in database %s: wait until it has finished', subname, srrelid::regclass, current_database())
 FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid WHERE srsubstate NOT IN ('i', 'r'))";
 
-// The agent's empty messages, by which it makes standbys report, are no changes.
+// The agent's empty messages, with which it makes standbys report, do not count as changes.
 constexpr const char* kHasChanges = R"(
 SELECT count(*) >= 10000 OR count(*) FILTER (WHERE encode(data, 'escape') !~ '^(BEGIN|COMMIT|message: transactional: 1 prefix: matriarch, sz: 0 content:)$') > 0
 FROM pg_logical_slot_peek_binary_changes('matriarch_peek', NULL, 10000, 'skip-empty-xacts', '1', 'include-xids', '0'))";
@@ -59,8 +59,8 @@ Words databases_that_replicate(const Login& login) {
                                        kLogicalSlots));
 }
 
-// Why its consumer may lack something; empty: no change lies ahead of the slot. A copy is decoded, because the slot may
-// be in use, and its own plugin may want options. REQUIRES: a session in the slot's database.
+// Why the slot's consumer may be missing something; empty if no change lies ahead of the slot. A copy is decoded,
+// because the slot may be in use, and its own plugin may need options. REQUIRES: a session in the slot's database.
 std::string unread_in(Session& session, const std::string& slot, model::Milliseconds limit) {
   std::string has_changes;
   const std::string failure = failure_of([&] {
@@ -71,15 +71,15 @@ std::string unread_in(Session& session, const std::string& slot, model::Millisec
     session.ask("SELECT pg_drop_replication_slot('matriarch_peek')");  // an error drops it too
   });
   session.ask("RESET statement_timeout");
-  if (!failure.empty()) return fmt::format("may hold changes that its consumer has not confirmed ({})", failure);
-  return has_changes == "t" ? "holds changes that its consumer has not confirmed" : "";
+  if (!failure.empty()) return fmt::format("may hold changes that its consumer has not acknowledged ({})", failure);
+  return has_changes == "t" ? "holds changes that its consumer has not acknowledged" : "";
 }
 
 std::string not_drained(const std::string& slot, const std::string& why, bool has_consumer) {
   return fmt::format(
-      "the logical slot {} {}{}: let the consumer catch up and stay connected, or take the slot out of "
-      "`slots:` and drop it",
-      slot, why, has_consumer ? "" : ", and nobody reads it");
+      "logical slot {} {}{}: let the consumer catch up and stay connected, or remove the slot from `slots:` and drop "
+      "it",
+      slot, why, has_consumer ? "" : ", and no consumer is connected");
 }
 
 class Drain {
@@ -91,7 +91,7 @@ class Drain {
     watch_.ask("SET synchronous_commit = local");
   }
 
-  // Returns the note. The gate stays closed for as long as this lives.
+  // Returns the note. The gate stays closed for the lifetime of this object.
   json::object run() {
     close_gate();
     json::object note;
@@ -102,7 +102,7 @@ class Drain {
       watch_.ask("SELECT pg_switch_wal()");  // flushes asynchronous commits, which are not sent before that
       await_consumers(end);
       note["statements"] = statements();
-    } while (!watch_.ask(kEndOtherSessions).empty());  // one was logging in when the gate closed
+    } while (!watch_.ask(kEndOtherSessions).empty());  // a session was connecting when the gate closed
     return note;
   }
 
@@ -113,7 +113,7 @@ class Drain {
 
   // Each new session and background worker reads this catalog before it can do anything.
   void close_gate() {
-    watch_.ask(kEndOtherSessions);  // one of them may hold a lock on it
+    watch_.ask(kEndOtherSessions);  // a session may hold a lock on that catalog
     gate_.ask("BEGIN; LOCK TABLE pg_db_role_setting IN ACCESS EXCLUSIVE MODE", time_left());
   }
 
@@ -123,11 +123,11 @@ class Drain {
       left = watch_.ask_column(kEndOtherSessions);
       if (left.empty()) return;
     }
-    throw Failure(
-        fmt::format("the logical slots cannot be drained, because these do not end: {}", fmt::join(left, ", ")));
+    throw Failure(fmt::format("could not drain the logical slots, because these processes did not terminate: {}",
+                              fmt::join(left, ", ")));
   }
 
-  // A slot that nobody reads is drained at once or never, for its consumer cannot log in any more.
+  // A slot without a consumer is drained at once or never, since its consumer can no longer connect.
   void pass_over_nothing(const std::string& slot, const std::string& database, const std::string& end) {
     Session& session = databases_.at(database);
     if (const std::string why = unread_in(session, slot, kTimeToDrain); !why.empty())
@@ -143,7 +143,8 @@ class Drain {
         fmt::format("SELECT slot_name, database, active FROM {} AND NOT coalesce(confirmed_flush_lsn >= '{}', false)",
                     kLogicalSlots, end);
     auto decode_at = std::chrono::steady_clock::now() + kBetweenDecodings;
-    for (auto wait = waiting(system::kNoLimit, 20ms); wait.again();) {  // a decoding ends it, at the latest the last
+    // ended by a decoding, at the latest by the last one
+    for (auto wait = waiting(system::kNoLimit, 20ms); wait.again();) {
       auto slots = watch_.ask(behind);
       for (const Words& slot : slots) {
         if (slot[2] != "t") pass_over_nothing(slot[0], slot[1], end);
@@ -196,7 +197,7 @@ json::object read_note_of_drain(const Upgrade& upgrade) {
   return read_json_file(note_of_drain(upgrade), 1U << 30U).as_object();
 }
 
-constexpr const char* kNotCarriedOver = "logical replication cannot be carried over";
+constexpr const char* kNotCarriedOver = "could not carry logical replication over to the new version";
 
 }  // namespace
 
@@ -226,14 +227,14 @@ void try_replication_on(const Node& node, const PrivateServer& trial) {
     });
     if (!failure.empty())
       reasons.push_back(fmt::format(
-          "the logical slot {} could not be made anew: install and allow the plugin {} for the new version ({})",
+          "logical slot {} could not be recreated: install and allow the output plugin {} for the new version ({})",
           row[1], row[0], failure));
   }
   const std::string origins = ask_one(node.login(), "SELECT count(*) FROM pg_replication_origin");
   if (ask_one(trial.login(), "SELECT current_setting('max_active_replication_origins', true)::int < " + origins) == "t")
     reasons.push_back(
-        fmt::format("the new version has too little room for {} replication origins: set "
-                    "max_active_replication_origins in postgresql.parameters",
+        fmt::format("the new version's limit is too low for {} replication origins: set max_active_replication_origins "
+                    "in postgresql.parameters",
                     origins));
   refuse_for(reasons);
 }
@@ -253,16 +254,16 @@ void drain_and_stop(const Upgrade& upgrade, const Words& members) {
 
 std::string objection_to_drain(const Upgrade& upgrade) {
   const json::object note = read_note_of_drain(upgrade);
-  if (note.empty()) return "the primary was stopped by somebody else: try again";
+  if (note.empty()) return "the primary was stopped outside the upgrade: try again";
   if (!note.contains("last_xid")) return text_at(note, "objection");
   const std::uint64_t next = std::stoull(text_at(note, "last_xid")) + 1;
   if (control_lines(upgrade.old_bin, upgrade.node.data()).at("Latest checkpoint's NextXID") !=
       fmt::format("{}:{}", next >> 32U, next & 0xFFFF'FFFFU))
-    return "a transaction has begun after the logical slots were drained: try again";
+    return "a transaction started after the logical slots were drained: try again";
   return {};
 }
 
-// pg_upgrade takes any abort for a change that the slot lacks, also that of the transaction which held the gate.
+// pg_upgrade counts any abort as a change that the slot lacks, including that of the transaction which held the gate.
 void move_drained_slots_to_the_end(const Upgrade& upgrade) {
   if (std::stoi(upgrade.from) < 17 || !read_note_of_drain(upgrade).contains("last_xid")) return;
   const PrivateServer server{upgrade.old_bin, upgrade.node.data(), upgrade.node.run_directory / "upgrade",

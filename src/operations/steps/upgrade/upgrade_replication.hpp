@@ -1,7 +1,7 @@
 // Logical replication across an upgrade: slots, subscriptions and replication origins.
 //
-// Their positions hold only if nothing commits after they are read. So every session and worker is ended first, and a
-// lock keeps new ones from beginning until the server has stopped. Consumers that are connected go on reading.
+// Their positions are valid only if nothing commits after they are read. So every session and worker is terminated
+// first, and a lock keeps new ones from starting until the server has stopped. Connected consumers continue to read.
 #pragma once
 
 #include "operations/steps/server/private_server.hpp"
@@ -14,14 +14,14 @@ Words obstacles_in_replication(const Node& node);
 // Makes and drops a slot with each plugin that is in use.
 void try_replication_on(const Node& node, const PrivateServer& trial);
 
-// Stops the primary once its logical slots are drained, and notes in the work directory how to make all of it anew.
-// If that fails it stops all the same, for only a start brings back every worker that was ended.
+// Stops the primary once its logical slots are drained, and writes a note in the work directory on how to recreate
+// everything. If that fails, the primary is stopped anyway, since only a restart brings back every terminated worker.
 void drain_and_stop(const Upgrade& upgrade, const Words& members);
-// Why the note does not hold for the stopped primary; empty: it does.
+// Why the note is not valid for the stopped primary; empty if it is.
 std::string objection_to_drain(const Upgrade& upgrade);
-// In the old data, from version 17 on: then pg_upgrade looks at the slots itself. REQUIRES: there is no objection.
+// Runs in the old data, from version 17 on, where pg_upgrade checks the slots itself. REQUIRES: there is no objection.
 void move_drained_slots_to_the_end(const Upgrade& upgrade);
-// In the new data, by a server that nobody else reaches. What pg_upgrade has carried over itself stays as it is.
+// Runs in the new data, on a PrivateServer. What pg_upgrade has carried over itself stays as it is.
 void carry_replication_over(const Upgrade& upgrade, const Texts& settings);
 
 }  // namespace matriarch::operations

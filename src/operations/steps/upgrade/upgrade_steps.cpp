@@ -1,4 +1,4 @@
-// The steps of a major upgrade that make the new data, put it in place, or take that back.
+// The steps of a major upgrade that create the new data, put it in place, or undo that.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -23,7 +23,7 @@ void sync_file_systems(const fs::path& data) {
   places["."] = data;
   for (const auto& [link, place] : places) {
     const system::Fd directory(::open(place.c_str(), O_RDONLY | O_CLOEXEC));
-    if (::syncfs(directory.get()) != 0) throw Failure(place.string() + " cannot be written to its disk");
+    if (::syncfs(directory.get()) != 0) throw Failure(place.string() + " could not be synced to disk");
   }
 }
 
@@ -49,7 +49,7 @@ void prepare(const Node& node, const UpgradeOrder& order) {
                                 json::serialize(json::value_from(settings_of_quiet_server(upgrade)))));
 }
 
-// It objects if logical replication cannot be carried over.
+// Sets `objection` if logical replication cannot be carried over.
 Stopped stop_for_upgrade(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   drain_and_stop(upgrade, order.member_names);
@@ -63,11 +63,11 @@ Stopped stop_for_upgrade(const Node& node, const UpgradeOrder& order) {
 Upgraded upgrade_primary(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   stop_server(upgrade.old_bin, node.data());
-  // An earlier attempt may have started the old server. What anybody has written since shows in the proof.
+  // An earlier attempt may have started the old server. prove_that_nothing_wrote() detects any write since then.
   if (!fs::exists(node.work() / "untouched"))
     make_empty_cluster(upgrade);
   else if (control_of(upgrade.old_bin, node.data()).checkpoint_lsn != order.checkpoint)
-    throw Failure("the primary has run again since it was stopped");
+    throw Failure("the primary has been started again since it was stopped");
   require_free_places(upgrade);
   fs::remove(node.work() / "untouched");
   must(system::sync_path(node.work()));
@@ -85,7 +85,7 @@ Upgraded upgrade_primary(const Node& node, const UpgradeOrder& order) {
   return {control.system_id.text, control.checkpoint_lsn, connection_limits};
 }
 
-// A clean stop of the old one keeps the rows of its unlogged tables.
+// A clean shutdown of the old server keeps the rows of its unlogged tables.
 void stop_servers_of_pg_upgrade(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   stop_server(upgrade.new_bin, upgrade.new_data(), "immediate");
@@ -96,18 +96,19 @@ void fetch_catalogs(const Node& node) {
   std::ofstream file(node.work() / "catalogs", std::ios::binary);
   for (std::string part = node.read_catalogs(0); !part.empty();
        part = node.read_catalogs(static_cast<std::uint64_t>(file.tellp()))) {
-    if (!(file << part).flush()) throw Failure("cannot write to " + node.work().string());
+    if (!(file << part).flush()) throw Failure("could not write to " + node.work().string());
   }
 }
 
-// Why this standby cannot keep its files; empty if it can. Only their names are compared, and it gets the primary's
-// control file. Of all that this says about the files, only the checksums can differ, by pg_checksums.
+// Why this standby cannot keep its files; empty if it can. Only their names are compared, and the standby gets the
+// primary's control file. Of the properties recorded there, only the checksums can differ, through pg_checksums.
 std::string why_files_are_of_no_use(const Upgrade& upgrade, model::Lsn checkpoint) {
   const model::ControlData control = control_of(upgrade.old_bin, upgrade.node.data());
   if (control.cluster_state != "shut down in recovery" || control.checkpoint_lsn != checkpoint)
-    return fmt::format("it has not stopped at the primary's last checkpoint, but is {} at {}", control.cluster_state,
+    return fmt::format("it did not stop at the primary's shutdown checkpoint, but is {} at {}", control.cluster_state,
                        control.checkpoint_lsn);
-  if (control.data_checksums != (upgrade.old.checksums == "on")) return "its data checksums are not as the primary's";
+  if (control.data_checksums != (upgrade.old.checksums == "on"))
+    return "its data checksum setting differs from the primary's";
   return {};
 }
 
@@ -144,7 +145,7 @@ Server undo(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   if (is_exchange_begun(upgrade)) {
     if (!is_held(node.settings) || new_server_has_run(upgrade, order.new_checkpoint))
-      throw Failure("the new server may have run here: the old data is of no use");
+      throw Failure("the new server may have run on this member, so the old data is no longer usable");
     exchange_back(upgrade);
   }
   if (is_held(node.settings)) stop_server(upgrade.old_bin, node.data());
