@@ -48,22 +48,22 @@ asio::awaitable<void> exchange(asio::io_context& loop, const Target& target, net
     net::HttpRequest authenticate{.method = "POST", .target = "/v3/auth/authenticate", .body = json::serialize(login)};
     auto answered = co_await client.request(std::move(authenticate), target.patience);
     if (!answered || answered->status != 200) {
-      result = std::unexpected("the store did not accept the user: " + (answered ? error_in(*answered) : answered.error().what));
+      result = std::unexpected("could not log in to the store: " + (answered ? error_in(*answered) : answered.error().what));
       co_return;
     }
     const auto body = json::parse(answered->body);
     request.headers.push_back({"Authorization", std::string(body.at("token").as_string())});
   }
   auto answered = co_await client.request(std::move(request), target.patience);
-  if (!answered) result = std::unexpected("the store does not answer: " + answered.error().what);
-  else if (answered->status == 404 && !model::read_json(answered->body).value_or(nullptr).is_object()) result = std::unexpected(std::string("what listens there is no embedded store of Matriarch"));
+  if (!answered) result = std::unexpected("the store is unreachable: " + answered.error().what);
+  else if (answered->status == 404 && !model::read_json(answered->body).value_or(nullptr).is_object()) result = std::unexpected(std::string("the server at that address is not Matriarch's embedded store"));
   else if (answered->status != 200) result = std::unexpected(error_in(*answered));
   else result = std::move(answered->body);
 }
 
 Result<std::string> ask(const Target& target, const std::string& path, std::string body) {
   asio::io_context loop{1};
-  Result<std::string> result = std::unexpected(std::string("no answer"));
+  Result<std::string> result = std::unexpected(std::string("no response"));
   const auto patience = target.patience.count();
   net::HttpRequest request{.method = "POST",
                            .target = path.starts_with('/') ? path : "/matriarch/store/" + path,
@@ -105,7 +105,7 @@ std::string remarks_of(const model::StoreMemberStatus& member) {
   if (member.leader) remarks.emplace_back("leader");
   if (member.witness) remarks.emplace_back("witness");
   if (member.site) remarks.push_back("site " + *member.site);
-  if (member.trouble || member.alive == false) remarks.push_back(member.trouble.value_or("does not answer"));
+  if (member.trouble || member.alive == false) remarks.push_back(member.trouble.value_or("unreachable"));
   if (member.disk_trouble) remarks.push_back(*member.disk_trouble);
   if (member.alive == true && member.caught_up == false) remarks.emplace_back("catching up");
   return fmt::format("{}", fmt::join(remarks, ", "));
@@ -117,13 +117,13 @@ Result<Target> find_listening(const std::vector<Target>& targets) {
   std::string why;
   for (const auto& target : targets) {
     asio::io_context loop{1};
-    Result<void> result = std::unexpected(std::string("no answer"));
+    Result<void> result = std::unexpected(std::string("no response"));
     asio::co_spawn(loop, knock(loop, target, result), asio::detached);
     loop.run();
     if (result) return target;
     why += fmt::format("{}{}: {}", why.empty() ? "" : "; ", describe(target.endpoint), result.error());
   }
-  return std::unexpected("the store of this node does not answer (" + why + "). Is its service running?");
+  return std::unexpected("the embedded store on this node is unreachable (" + why + "). Is its service running?");
 }
 
 Result<json::value> status(const Target& target) {
@@ -131,30 +131,27 @@ Result<json::value> status(const Target& target) {
   if (!answered) return std::unexpected(answered.error());
   json::error_code error;
   auto value = json::parse(*answered, error);
-  if (error || !value.is_object()) return std::unexpected(std::string("the store's answer cannot be read"));
+  if (error || !value.is_object()) return std::unexpected(std::string("invalid response from the store"));
   return value;
 }
 
 std::string render_status(const json::value& document) {
   const auto status = model::decode<model::StoreStatus>(document);
-  if (status.obstacle && status.members.empty()) return fmt::format("NO MEMBER of a cluster yet: {}\n", *status.obstacle);
-  std::string text = status.obstacle ? fmt::format("TAKES NO PART: {}\n", *status.obstacle) : "";
+  if (status.obstacle && status.members.empty()) return fmt::format("NOT A MEMBER of a cluster yet: {}\n", *status.obstacle);
+  std::string text = status.obstacle ? fmt::format("NOT PARTICIPATING: {}\n", *status.obstacle) : "";
   text += fmt::format("cluster {}  term {}  revision {}  keys {} ({} bytes)  leases {}\n",
                       status.cluster_id, status.term, status.revision, status.keys, status.bytes, status.leases);
-  if (const auto& ms = status.fsync_ms) text += fmt::format("fsync here: median {:.1f} ms, 99 of 100 within {:.1f} ms, longest {:.1f} ms\n", ms->median, ms->p99, ms->longest);
+  if (const auto& ms = status.fsync_ms) text += fmt::format("fsync on this node: median {:.1f} ms, 99th percentile {:.1f} ms, maximum {:.1f} ms\n", ms->median, ms->p99, ms->longest);
   for (const auto& rival : status.other_cluster) {
-    text += fmt::format("TWO CLUSTERS: {} at {} belongs to another store of the same name, as after 'store recover'. See 'matriarch status'.\n",
+    text += fmt::format("TWO CLUSTERS: {} at {} belongs to another store with the same name, which can happen after 'store recover'. See 'matriarch status'.\n",
                         rival.name, rival.address);
   }
   if (status.leader_seen) {
-    text += fmt::format("CUT OFF: this node does not reach {1}, which leads the store; {0} does. The cluster goes on without this node: mend the "
-                        "network between it and {1}.\n", status.leader_seen->member, status.leader_seen->leader);
+    text += fmt::format("CUT OFF: this node cannot reach the store's leader {1}, but {0} can. The cluster continues without this node. Repair the network between this node and {1}.\n", status.leader_seen->member, status.leader_seen->leader);
   } else if (!status.has_leader) {
-    text += "NO LEADER: no member that answers here has one; those that do not may have, behind a broken network. Start them; the log of this node's store says what keeps "
-            "it from the others (another secret, the network). Only when most of them are lost for good: 'matriarch store recover' on the "
-            "one that was in use last.\n";
+    text += "NO LEADER: none of the reachable members has a leader. The unreachable members may have one, behind a network partition. Start them if they are down; this node's store log shows why it cannot connect (such as a different secret, or the network). Only if a majority is permanently lost, run 'matriarch store recover' on the member that was in use last.\n";
   }
-  if (status.changing) text += "A change of the members is under way.\n";
+  if (status.changing) text += "A membership change is in progress.\n";
   text += fmt::format("{:<20} {:<24} {:<8} {:<16} {}\n", "name", "address", "role", "id", "");
   for (const auto& member : status.members) {
     text += fmt::format("{:<20} {:<24} {:<8} {:<16} {}\n", member.name, member.address, member.role, member.id, remarks_of(member));
@@ -164,14 +161,14 @@ std::string render_status(const json::value& document) {
 
 Result<void> add(const Target& target, const std::string& raft_address) {
   if (!parse_host_port(raft_address)) {
-    return std::unexpected(fmt::format("'{}' is not an address of the form host:port (that of embedded.advertise)", raft_address));
+    return std::unexpected(fmt::format("'{}' is not an address of the form host:port (use the node's embedded.advertise)", raft_address));
   }
   system::Wait wait(target.patience, kBetweenLooks);  // the store cannot tell when
   if (auto invited = order(target, "add", {{"address", raft_address}}); !invited) return invited;
   while (wait.again()) {
     if (const auto seen = status(target); seen && has_member(*seen, raft_address)) return {};
   }
-  return std::unexpected(fmt::format("the node at {} was invited, but is no member yet; its log says why", raft_address));
+  return std::unexpected(fmt::format("the node at {} was invited, but has not joined yet; see its log for the reason", raft_address));
 }
 
 Result<void> remove(const Target& target, const std::string& member) { return order(target, "remove", {{"member", member}}); }
@@ -185,7 +182,7 @@ Result<std::size_t> snapshot(const Target& target, const std::string& file) {
   const auto bytes = ask(target, "snapshot", "{}");
   if (!bytes) return std::unexpected(bytes.error());
   if (const auto sound = machine::Machine::from_snapshot(*bytes); !sound) {
-    return std::unexpected("what the store sent is no snapshot: " + sound.error());
+    return std::unexpected("the store sent an invalid snapshot: " + sound.error());
   }
   if (auto written = system::write_atomically(file, *bytes); !written) return std::unexpected(written.error().message());
   return bytes->size();
@@ -219,11 +216,11 @@ Result<void> choose_keys(const Target& target, machine::Machine& of_file, const 
     return of_file.apply({.body = machine::Transaction{.compare = {}, .success = {std::move(operation)}, .failure = {}}}).outcome.answer.has_value();
   };
   for (const auto& [key, value] : before) {
-    if (!chosen.contains(key) && !is_done({machine::DeleteRequest{.keys = {.key = key}}})) return std::unexpected(key + " cannot be left out");
+    if (!chosen.contains(key) && !is_done({machine::DeleteRequest{.keys = {.key = key}}})) return std::unexpected(key + " cannot be excluded from the restore");
   }
   for (const auto& [key, value] : chosen) {
     const bool is_there = before.contains(key) && before.at(key) == value;
-    if (!is_there && !is_done({machine::PutRequest{.key = key, .value = value}})) return std::unexpected("there is no room to keep " + key);
+    if (!is_there && !is_done({machine::PutRequest{.key = key, .value = value}})) return std::unexpected("the store has no space left to keep " + key);
   }
   return {};
 }
@@ -234,18 +231,18 @@ Result<membership::Home> open_for_recovery(const MemberSettings& settings) {
   struct stat owner {};
   if (::stat((directory + "/identity.json").c_str(), &owner) != 0) {
     const int error = errno;
-    if (error == ENOENT) return std::unexpected(fmt::format("there is no consensus directory at {}: nothing can be recovered", directory));
-    return std::unexpected(fmt::format("the consensus directory {} cannot be read: {}", directory, std::strerror(error)));
+    if (error == ENOENT) return std::unexpected(fmt::format("there is no consensus directory at {}, so there is nothing to recover", directory));
+    return std::unexpected(fmt::format("could not read the consensus directory {}: {}", directory, std::strerror(error)));
   }
   // Files of another owner in it would keep the service from starting.
   if (owner.st_uid != ::geteuid()) {
-    return std::unexpected(fmt::format("the consensus directory {} belongs to another user (uid {}): run this as that user",
+    return std::unexpected(fmt::format("the consensus directory {} belongs to another user (uid {}): run this command as that user",
                                       directory, owner.st_uid));
   }
   auto home = membership::Home::open(directory);
   if (!home) return std::unexpected(home.error());
   if (home->identity().standing != membership::Standing::kMember) {
-    return std::unexpected(fmt::format("{} belongs to no cluster: there is nothing to recover", directory));
+    return std::unexpected(fmt::format("{} does not belong to a cluster, so there is nothing to recover", directory));
   }
   return home;
 }

@@ -43,7 +43,7 @@ constexpr std::uint64_t kFull = 2u << 20;
 std::string trouble_with_disk(const std::string& directory) {
   std::error_code failed;
   const auto space = std::filesystem::space(directory, failed);
-  if (failed) return fmt::format("{} cannot be examined: {}", directory, failed.message());
+  if (failed) return fmt::format("could not get the free disk space of {}: {}", directory, failed.message());
   const std::uintmax_t used = space.capacity - space.free, percent = used * 100 / std::max<std::uintmax_t>(used + space.available, 1);
   if (percent < 90 && space.available >= membership::kLeastFreeBytes) return {};
   return fmt::format("{} is {} % full, {} MiB left", directory, percent, space.available >> 20);
@@ -131,8 +131,7 @@ Done Node::Impl::open() {
     const bool alone = membership::founding_list(settings.peers, settings.raft_advertise).size() == 1;
     if (alone) return {};  // nobody is talked to, so nothing can be overheard
     return std::unexpected(
-        std::string("embedded.peers names other nodes, but neither embedded.secret nor embedded.certfile is set: nodes "
-                    "never talk in clear. Set the same secret on all of them."));
+        std::string("embedded.peers names other nodes, but neither embedded.secret nor embedded.certfile is set, and connections between nodes must be encrypted. Set the same embedded.secret on all nodes."));
   }
   // A node that begins anew within its process has the settings of that process's start.
   if (const auto read = reread_secrets(settings); !read) log(LogLevel::kWarning, read.error());
@@ -249,7 +248,7 @@ membership::Condition Node::Impl::condition(const Self& caller) const {
 
 asio::awaitable<std::string> Node::Impl::answer(Self caller, std::string bytes) {
   auto request = membership::decode_request(bytes);
-  Reply reply{.verdict = Reply::Verdict::kRefused, .reason = "the request cannot be read: another version?"};
+  Reply reply{.verdict = Reply::Verdict::kRefused, .reason = "the request could not be decoded; the nodes may run different versions"};
   if (request) reply = co_await answer(std::move(caller), std::move(*request));
   co_return membership::encode(reply);
 }
@@ -269,14 +268,14 @@ asio::awaitable<Reply> Node::Impl::answer(Self caller, Request request) {
   if (const auto* promise = std::get_if<membership::AskPromise>(&request)) co_return entrance->answer(*promise);
   if (const auto* commit = std::get_if<membership::AskCommit>(&request)) co_return entrance->answer(*commit);
   if (const auto* enter = std::get_if<membership::AskEnter>(&request)) co_return entrance->answer(*enter);
-  if (!steward) co_return Reply{.verdict = Reply::Verdict::kTryLater, .reason = "it is no member of a cluster yet"};
+  if (!steward) co_return Reply{.verdict = Reply::Verdict::kTryLater, .reason = "that node is not a member of a cluster yet"};
   if (auto* join = std::get_if<membership::AskJoin>(&request)) {
     if (replica->leads()) co_return co_await steward->answer(std::move(*join));
     co_return co_await proposer->ask_leader(std::move(request), Clock::now() + 1s);
   }
   // The rest is for members: one that was taken out no longer has a say.
   if (!knows(caller.raft_id)) {
-    co_return Reply{.verdict = Reply::Verdict::kNotLeader, .reason = "you are not a member of this cluster"};
+    co_return Reply{.verdict = Reply::Verdict::kNotLeader, .reason = "the requesting node is not a member of this cluster"};
   }
   if (const auto* suspected = std::get_if<membership::Suspect>(&request)) {
     replica->hung_up(suspected->raft_id);
@@ -284,7 +283,7 @@ asio::awaitable<Reply> Node::Impl::answer(Self caller, Request request) {
   }
   const auto* note = std::get_if<membership::NoteRenewal>(&request);
   const auto* ask = std::get_if<membership::AskLeaseTimes>(&request);
-  if ((note != nullptr || ask != nullptr) && !takes_part) co_return Reply{.verdict = Reply::Verdict::kTryLater, .reason = "it does not take part yet"};
+  if ((note != nullptr || ask != nullptr) && !takes_part) co_return Reply{.verdict = Reply::Verdict::kTryLater, .reason = "that node is not participating in Raft yet"};
   if (note != nullptr) co_return renewals->answer(*note);
   if (ask != nullptr) co_return renewals->answer(*ask);
   if (auto* command = std::get_if<membership::ForwardCommand>(&request)) {
@@ -313,19 +312,18 @@ asio::awaitable<void> Node::Impl::return_to_cluster() {
   if (outcome == Outcome::kNewMember) {
     if (auto begun = home->begin_anew(); !begun) co_return fail(begun.error());
   }
-  fail("the store of this node begins anew", End::kAgain);
+  fail("restarting the embedded store on this node", End::kAgain);
 }
 
 // The others lead without entries that were committed here: whoever had them was set back to a directory from the past, and
 // nobody who knew better was within reach. Started again, the log is cut where theirs begins; a snapshot cannot be.
 void Node::Impl::give_in(raft::ReplicaStatus status) {
-  log(LogLevel::kError, fmt::format("the cluster has lost what was committed here from entry {} on, as after the restore of an old consensus directory. This "
-                                    "node goes on with the others",
+  log(LogLevel::kError, fmt::format("the other members have lost the entries that were committed on this node from entry {} on, which can happen when an old consensus directory is restored. This node discards those entries and follows the other members",
                                     status.overruled_index));
   if (status.overruled_index <= status.snapshot_index) {
     if (auto begun = home->begin_anew(); !begun) return fail(begun.error());
   }
-  fail("the store of this node begins anew", End::kAgain);
+  fail("restarting the embedded store on this node", End::kAgain);
 }
 
 // Says what clients and operators are to know of this node, whenever the cluster knows something else.
@@ -354,15 +352,13 @@ asio::awaitable<void> Node::Impl::mind_disk() {
   for (;;) {
     const auto room = system::free_space(settings.data_dir);
     if (room && *room < kFull) {
-      fail(fmt::format("the disk of the consensus directory {} is full ({} KiB left): the log cannot be written any more. Make "
-                       "room; {} MiB are needed before it starts again.",
+      fail(fmt::format("the disk of the consensus directory {} is full ({} KiB left), so the Raft log cannot be written. Free disk space: the store needs {} MiB to start again.",
                        settings.data_dir, *room >> 10, membership::kLeastFreeBytes >> 20));
       co_return;
     }
     disk_trouble = trouble_with_disk(settings.data_dir);
     if (!disk_trouble.empty()) {
-      complaints.say("disk", fmt::format("the disk of the consensus directory {} has little room left: make some, the store "
-                                         "ends at less than {} MiB",
+      complaints.say("disk", fmt::format("the disk of the consensus directory {} is nearly full: free disk space, because the store stops when less than {} MiB is left",
                                          settings.data_dir, kFull >> 20));
     }
     timer.expires_after(kDiskLook);
@@ -381,8 +377,7 @@ asio::awaitable<void> Node::Impl::mind_expulsion() {
     if (Clock::now() - led_last < kLonely) continue;
     const bool expelled = co_await is_expelled();
     if (!expelled) continue;
-    fail(fmt::format("this node (id {:x}) was taken out of the cluster and stays off. To let it join again as a new member remove {} and "
-                     "start it again.",
+    fail(fmt::format("this node (id {:x}) was taken out of the cluster and will stay stopped. To rejoin as a new member, delete {} and start the node again.",
                      home->identity().raft_id, settings.data_dir),
          End::kForGood);
     co_return;
@@ -499,7 +494,7 @@ asio::awaitable<Reply> Node::invite(std::string address, Moment deadline) {
   auto impl = impl_;
   if (!impl->calls) {
     co_return Reply{.verdict = Reply::Verdict::kRefused,
-                    .reason = "this node talks to no others: set embedded.secret or embedded.certfile"};
+                    .reason = "this node cannot connect to other nodes: set embedded.secret or embedded.certfile"};
   }
   const auto members = impl->replica->members();
   if (std::any_of(members.begin(), members.end(), [&](const raft::Member& member) { return member.address == address; })) {
@@ -511,10 +506,10 @@ asio::awaitable<Reply> Node::invite(std::string address, Moment deadline) {
   auto answered = co_await impl->calls->call(address, 0, std::move(bytes), std::max(timeout, 1ms));
   if (!answered) {
     co_return Reply{.verdict = Reply::Verdict::kRefused,
-                    .reason = fmt::format("the node at {} was not reached: {}", address, answered.error().what)};
+                    .reason = fmt::format("could not reach the node at {}: {}", address, answered.error().what)};
   }
   auto reply = membership::decode_reply(*answered);
-  if (!reply) co_return Reply{.verdict = Reply::Verdict::kRefused, .reason = "its answer cannot be read"};
+  if (!reply) co_return Reply{.verdict = Reply::Verdict::kRefused, .reason = "invalid response from the invited node"};
   co_return std::move(*reply);
 }
 

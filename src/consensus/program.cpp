@@ -47,9 +47,9 @@ void write_text(const char* text) {
 
 // libraft aborts on errors it cannot live with, a failed write of term or vote above all.
 void say_last_words(int) {
-  write_text("the store cannot go on: Raft gave up after: ");
+  write_text("the store cannot continue: Raft aborted after this message: ");
   write_text(bridge_last_words());
-  write_text("\nIs the disk of the consensus directory full or failing? The program may be started again.\n");
+  write_text("\nCheck whether the disk of the consensus directory is full or failing. The store can then be started again.\n");
   ::_exit(1);
 }
 
@@ -74,8 +74,7 @@ Done check_client_port(const StoreProgramSettings& settings) {
       settings.client_tls && settings.client_tls->verify_client == net::VerifyClient::kRequired;
   if (certificates_asked || settings.client_user) return {};
   return std::unexpected(fmt::format(
-      "embedded.client_listen is {}, which others can reach, but neither client certificates nor a client user are "
-      "configured: everybody could change the cluster. Listen on 127.0.0.1, or configure one of them.",
+      "embedded.client_listen is {}, which other hosts can reach, but neither client certificates nor a client user are configured, so anybody could change the cluster. Listen on 127.0.0.1, or configure one of the two.",
       to_string(*settings.client_listen)));
 }
 
@@ -127,7 +126,7 @@ Done Program::serve() {
     if (bound) return {};
     if (!settings.client_port_if_free) return std::unexpected(bound.error().what);
     node->withdraw_client_urls();
-    settings.log(LogLevel::kInfo, fmt::format("no port for clients of etcd's API ({}); embedded.client_listen can name another", bound.error().what));
+    settings.log(LogLevel::kInfo, fmt::format("not listening for etcd API clients ({}); set embedded.client_listen to use another port", bound.error().what));
   }
   return {};
 }
@@ -179,7 +178,7 @@ int run(const StoreProgramSettings& settings) {
     try {
       if (exception) std::rethrow_exception(exception);
     } catch (const std::exception& error) {
-      program.fail(std::string("the store cannot start: ") + error.what());
+      program.fail(std::string("could not start the store: ") + error.what());
     }
   });
   if (const auto interval = system::service_watchdog_interval()) asio::co_spawn(program.loop, keep_service_alive(*interval), asio::detached);
@@ -205,10 +204,10 @@ int run_store(StoreProgramSettings settings) {
     // The same for libuv's workers, which are made later: the loop spins while a worker that was preempted in uv_async_send()
     // finishes it.
     if (auto granted = system::request_realtime(settings.realtime_priority, system::Heirs::kTheSame); !granted) {
-      settings.log(LogLevel::kInfo, "no real-time priority: " + granted.error().message());
+      settings.log(LogLevel::kInfo, "running without real-time priority: " + granted.error().message());
     }
   }
-  if (auto kept = system::keep_used_pages(); !kept) settings.log(LogLevel::kInfo, "may be paged out: " + kept.error().message());
+  if (auto kept = system::keep_used_pages(); !kept) settings.log(LogLevel::kInfo, "could not lock the store's memory, so it may be swapped out: " + kept.error().message());
   int exit_code = kBeginAnew;
   while (exit_code == kBeginAnew) exit_code = run(settings);
   return exit_code;

@@ -35,9 +35,9 @@ Reply verdict(Verdict what, std::string reason = {}) { return {.verdict = what, 
 const char* to_string(ProposeFailure failure) {
   switch (failure) {
     case ProposeFailure::kNoLeader: return "no leader";
-    case ProposeFailure::kUnknown: return "request timed out, it may have been carried out";
-    case ProposeFailure::kTooLate: return "the keep-alive came too late";
-    case ProposeFailure::kUnread: return "the leader cannot read the command: another version?";
+    case ProposeFailure::kUnknown: return "request timed out, and may have been executed";
+    case ProposeFailure::kTooLate: return "the keep-alive arrived too late";
+    case ProposeFailure::kUnread: return "the leader could not decode the command; the nodes may run different versions";
   }
   return "?";
 }
@@ -127,7 +127,7 @@ asio::awaitable<Reply> Proposer::ask_leader(membership::Request request, Moment 
 
 asio::awaitable<Reply> Proposer::answer(membership::ForwardCommand forwarded) {
   auto command = machine::decode_command(forwarded.command);
-  if (!command) co_return verdict(Verdict::kRefused, "the command cannot be read: another version?");
+  if (!command) co_return verdict(Verdict::kRefused, "the command could not be decoded; the nodes may run different versions");
   const auto waited = std::chrono::nanoseconds(forwarded.waited_ns);
   auto submitted = co_await submit(std::move(*command), waited, Clock::now() + kForwarded);
   if (submitted) {
@@ -206,7 +206,7 @@ asio::awaitable<Reply> Proposer::ask(std::uint64_t id, membership::Request reque
   auto reply = membership::decode_reply(*answered);
   if (reply) co_return std::move(*reply);
   may_have_arrived = true;
-  co_return verdict(Verdict::kNotLeader, "its answer cannot be read");
+  co_return verdict(Verdict::kNotLeader, "invalid response from the leader");
 }
 
 std::string Proposer::address_of(std::uint64_t id) const {
@@ -217,7 +217,7 @@ std::string Proposer::address_of(std::uint64_t id) const {
 }
 
 Reply Proposer::not_leader() const {
-  auto reply = verdict(Verdict::kNotLeader, "this node does not lead");
+  auto reply = verdict(Verdict::kNotLeader, "this node is not the Raft leader");
   reply.leader_address = address_of(replica_.status().leader_id);
   return reply;
 }

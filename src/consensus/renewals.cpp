@@ -14,15 +14,15 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// Who does not answer by then is asked anew.
+// A member that has not answered by then is asked again.
 constexpr auto kAnswerTime = 200ms;
 constexpr auto kPause = 5ms;
 
 struct Poll {
   Poll(const asio::any_io_executor& executor, std::size_t its_missing, std::size_t its_outstanding)
       : missing(its_missing), outstanding(its_outstanding), agreed(executor) {}
-  std::size_t missing;      // for a majority
-  std::size_t outstanding;  // who has not answered yet
+  std::size_t missing;      // answers still needed for a majority
+  std::size_t outstanding;  // members that have not answered yet
   std::vector<machine::LeaseClock::Told> told = {};
   Pending<bool> agreed;
 };
@@ -96,23 +96,24 @@ asio::awaitable<void> Renewals::ask_for_lease_times() {
       replica_.judge_leases();
       co_return;
     }
-    // The others refuse until the leader's first message has told them of the new term.
+    // The other members refuse until the leader's first message has told them of the new term.
     asio::steady_timer pause(executor_, kPause);
     co_await pause.async_wait(asio::use_awaitable);
   }
 }
 
-// Whoever has heard of a later term may have told its leader already, and must not learn anything of an earlier one.
+// A member that knows a later term may already have reported to that term's leader, so it must not record a renewal of
+// an earlier term.
 Reply Renewals::answer(const membership::NoteRenewal& note) {
   if (replica_.status().term != note.term)
-    return {.verdict = Reply::Verdict::kNotLeader, .reason = "that is not the present term"};
+    return {.verdict = Reply::Verdict::kNotLeader, .reason = "the request is not for the current Raft term"};
   replica_.leases().renewed(note.lease, std::chrono::milliseconds(note.ttl_ms), raft::Replica::now());
   return {};
 }
 
 Reply Renewals::answer(const membership::AskLeaseTimes& ask) const {
   if (replica_.status().term != ask.term)
-    return {.verdict = Reply::Verdict::kTryLater, .reason = "that is not the present term"};
+    return {.verdict = Reply::Verdict::kTryLater, .reason = "the request is not for the current Raft term"};
   Reply reply;
   reply.outcome = membership::encode(std::as_const(replica_).leases().times(raft::Replica::now()));
   return reply;

@@ -1,5 +1,6 @@
-// Keeps leases alive without a disk: a renewal is noted in memory by the Raft leader and by a majority with it, in the
-// leader's term. A new leader asks a majority what it has noted before it judges (machine/lease_clock.hpp).
+// Keeps leases alive without disk writes: a renewal is recorded in memory by a majority that includes the Raft leader,
+// in the leader's term. A new leader asks a majority what it has recorded before it expires any lease
+// (machine/lease_clock.hpp).
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -21,9 +22,9 @@ class Renewals {
       : executor_(std::move(executor)), replica_(replica), calls_(calls), own_id_(own_id) {}
 
   using Kept = std::expected<machine::Outcome, raft::SubmitError>;
-  // Call it on the leader. Nothing: this keep-alive cannot be done in memory, and has to be an entry of the log.
+  // Call it on the leader. Returns nothing if this keep-alive cannot be done in memory, and has to be a log entry.
   boost::asio::awaitable<std::optional<Kept>> keep_alive(machine::LeaseId id, Moment deadline);
-  // To be called when this node has begun to lead.
+  // Call it when this node has become the leader.
   boost::asio::awaitable<void> ask_for_lease_times();
 
   // This member's replies to the leader's two requests.
@@ -32,7 +33,7 @@ class Renewals {
 
  private:
   using Told = std::vector<machine::LeaseClock::Told>;
-  // What a majority said, without this node itself; nothing when it did not agree in time.
+  // The answers of a majority, without this node's own; nothing if no majority agreed in time.
   boost::asio::awaitable<std::optional<Told>> ask_majority(membership::Request request, Moment deadline);
 
   boost::asio::any_io_executor executor_;

@@ -41,7 +41,7 @@ std::expected<Conditions, std::string> inquire(const MemberSettings& settings, s
   auto tls = raft::make_peer_tls(settings.security, settings.scope, settings.name + " at " + settings.raft_advertise);
   if (!tls) return std::unexpected(tls.error());
   boost::asio::io_context loop{1};
-  // We name no cluster, so that a member answers too that has already recovered and so has a new cluster id.
+  // We name no cluster, so that a member that has already recovered, and so has a new cluster id, answers too.
   const auto self = [&] {
     return raft::Self{.cluster_id = 0, .raft_id = own_id, .address = settings.raft_advertise, .name = settings.name};
   };
@@ -70,32 +70,33 @@ std::string objection(const membership::Identity& own, const RaftMembers& member
   std::vector<std::string> voters_there;
   for (const auto& other : conditions) {
     const bool is_ours = other.cluster_id == own.cluster_id;
-    // One without a vote never stands for election, and believes in its last leader for ever.
+    // A non-voter never stands for election, and keeps reporting its last leader forever.
     const bool would_know = other.leader_address == other.address || (is_ours && votes(other.raft_id));
     const bool means_us = own_entry != members.end() && other.leader_address == own_entry->address;
     if (would_know && !other.leader_address.empty() && !means_us) {
-      return fmt::format("{} answers, and has a working store, led from {}{}", other.name, other.leader_address,
-                         is_ours ? "" : ". It was recovered there already: let this node join it");
+      return fmt::format("{} is reachable and has a working store, whose leader is at {}{}", other.name,
+                         other.leader_address,
+                         is_ours ? "" : ". The store was already recovered there: let this node join it");
     }
     if (is_ours && votes(other.raft_id)) voters_there.push_back(other.name);
   }
   const auto voters = static_cast<std::size_t>(std::ranges::count(members, raft::Role::kVoter, &raft::Member::role));
   if (voters_there.empty() || 2 * (voters_there.size() + (votes(own.raft_id) ? 1 : 0)) <= voters) return {};
-  return fmt::format("with {}, who can be reached, this node has a majority: start its service instead",
+  return fmt::format("this node has a quorum together with {}, which can be reached: start this node's service instead",
                      fmt::join(voters_there, " and "));
 }
 
 }  // namespace
 
 std::expected<std::string, std::string> ask_survivors(const MemberSettings& settings, const membership::Home& home) {
-  if (!settings.security.allows_peers()) return std::string();  // it never had any
+  if (!settings.security.allows_peers()) return std::string();  // it never had peers
   const auto members = members_in_log(settings, home);
   if (!members) return std::unexpected(members.error());
   std::set<std::string> addresses(settings.peers.begin(), settings.peers.end());
   for (const auto& member : *members) addresses.insert(member.address);
   addresses.erase(settings.raft_advertise);
   const auto conditions = inquire(settings, home.identity().raft_id, addresses);
-  if (!conditions) return std::unexpected("the other members cannot be asked: " + conditions.error());
+  if (!conditions) return std::unexpected("could not ask the other members: " + conditions.error());
   return objection(home.identity(), *members, *conditions);
 }
 

@@ -1,4 +1,5 @@
-// Before a stopped member makes a cluster of its own: is the majority really gone? Only the others can tell.
+// Before a stopped member forms a cluster of its own, checks with the other members whether the majority is really
+// gone.
 #pragma once
 
 #include <string>
@@ -8,8 +9,8 @@
 
 namespace matriarch::consensus {
 
-// Asks every member that its log names, and every peer of its settings. Returns a sentence that says why it should not
-// recover alone; empty if no answer speaks against it. Blocks for two seconds at most.
+// Asks every member that this member's log names, and every peer in its settings. Returns why it should not recover
+// alone; empty if no answer is a reason against it. Blocks for two seconds at most.
 std::expected<std::string, std::string> ask_survivors(const MemberSettings& settings, const membership::Home& home);
 
 }  // namespace matriarch::consensus

@@ -63,7 +63,7 @@ system::SystemResult<std::optional<ReceivedControl>> receive_control(const syste
   const ControlMessage& message = received.message;
   if ((*got)->size != sizeof message || message.magic != expected.magic || message.version != expected.version ||
       !is_known(message.kind)) {
-    return system::failed_with(EBADMSG, "understand a control message");
+    return system::failed_with(EBADMSG, "decode a control message");
   }
   received.fds = std::move((*got)->fds);
   return std::optional(std::move(received));

@@ -61,7 +61,7 @@ double milliseconds(Duration duration) {
 
 std::string describe_margin(Duration left) {
   std::array<char, 64> text{};
-  std::snprintf(text.data(), text.size(), ", %.1f ms %s the end of the lease", std::abs(milliseconds(left)),
+  std::snprintf(text.data(), text.size(), ", %.1f ms %s the lease's expiry", std::abs(milliseconds(left)),
                 left > Duration::zero() ? "before" : "after");
   return text.data();
 }
@@ -83,7 +83,7 @@ std::expected<std::unique_ptr<Guardian>, std::string> Guardian::start(Job job, s
   system::ignore_sigpipe();
   auto page = inherited ? Page::take_over(std::move(inherited->page)) : make_page(job.run_directory);
   if (!page && page.error().code == EWOULDBLOCK) {
-    return std::unexpected("another guardian runs in " + job.run_directory);
+    return std::unexpected("another guardian is already running in " + job.run_directory);
   }
   if (!page) return complaint(page);
   if (auto made = system::become_child_subreaper(); !made) return complaint(made);
@@ -129,7 +129,7 @@ Guardian::Guardian(Job job, Parts parts, bool is_replacement)
   acknowledgement_.realtime = realtime ? 1 : 0;
   acknowledgement_.memory_locked = locked ? 1 : 0;
   journal_.say("%s, process %d, in %s (real-time priority: %s, locked memory: %s)",
-               is_replacement ? "replaced itself" : "started", ::getpid(), job_.run_directory.c_str(),
+               is_replacement ? "re-executed" : "started", ::getpid(), job_.run_directory.c_str(),
                yes_or_no(realtime), yes_or_no(locked));
   publish(now_since_boot());  // before any program starts that looks for its guardian there
 }
@@ -155,7 +155,7 @@ void Guardian::start_virtual_ip() {
   auto started = system::InterfaceAddress::parse(job_.vip_address, job_.vip_interface).and_then([this](auto address) {
     return VirtualIp::start(std::move(address), journal_, address_held_until(look_at_page()));
   });
-  if (!started) return journal_.say("no virtual IP: %s", started.error().message().c_str());
+  if (!started) return journal_.say("could not set up the virtual IP: %s", started.error().message().c_str());
   virtual_ip_ = std::move(*started);
 }
 
@@ -200,8 +200,8 @@ void Guardian::recall_postgres(const Acknowledgement& before, bool is_replacemen
 bool Guardian::adopt_if_alive(const ProcessRef& postmaster, bool foreign) {
   if (!is_alive(postmaster) || !instance_.adopt(postmaster)) return false;
   instance_.set_foreign(foreign);
-  journal_.say("PostgreSQL runs, process %lld: %s", static_cast<long long>(postmaster.pid),
-               instance_.is_child() ? "still our child" : "adopted");
+  journal_.say("PostgreSQL is running, process %lld: %s", static_cast<long long>(postmaster.pid),
+               instance_.is_child() ? "still a child of this guardian" : "adopted");
   return true;
 }
 
@@ -215,7 +215,7 @@ void Guardian::find_postgres_by_directory() {
   } else if (is_ward(static_cast<pid_t>(postmaster->pid), Ward::kPostgres, job_.run_directory)) {
     adopt_if_alive(*postmaster, false);
   } else {
-    journal_.say("PostgreSQL runs, process %lld, which no guardian started: left to the agent",
+    journal_.say("PostgreSQL is running, process %lld, but was not started by a guardian: leaving it to the agent",
                  static_cast<long long>(postmaster->pid));
   }
 }
@@ -236,7 +236,7 @@ int Guardian::run() {
     feed_service_watchdog(input.fence.now);
     if (taken.orders.supervision.exit) {
       virtual_ip_.reset();
-      journal_.say("ends with code %d", *taken.orders.supervision.exit);
+      journal_.say("exiting with code %d", *taken.orders.supervision.exit);
       if (!instance_.view().postmaster_alive) page_.remove();  // nothing is left that it could speak of
       journal_.finish();
       return *taken.orders.supervision.exit;
@@ -331,7 +331,7 @@ void Guardian::report(const State& before) {
                  static_cast<long long>(instance_.postmaster().pid));
   }
   if (instance_.take_end()) {
-    journal_.say("PostgreSQL has ended, process %lld: status %d", static_cast<long long>(instance_.postmaster().pid),
+    journal_.say("PostgreSQL has exited, process %lld: status %d", static_cast<long long>(instance_.postmaster().pid),
                  instance_.last_status());
     control_.tell(static_cast<pid_t>(agent_.process().pid), {.kind = MessageKind::kPostmasterEnded,
                                                              .process = instance_.postmaster(),
@@ -339,7 +339,7 @@ void Guardian::report(const State& before) {
   }
   if (fence.fences != before.fence.fences) {
     const std::string margin = fence.due == Instant{} ? std::string() : describe_margin(fence.due - fence.ended);
-    journal_.say("every process of PostgreSQL is gone, %.1f ms after the forced stop began%s",
+    journal_.say("all PostgreSQL processes have exited, %.1f ms after the forced stop began%s",
                  milliseconds(fence.ended - fence.began), margin.c_str());
     control_.tell(static_cast<pid_t>(agent_.process().pid),
                   {.kind = MessageKind::kFenced, .status = static_cast<std::int64_t>(fence.reason)});
@@ -477,7 +477,7 @@ void Guardian::on_request(ControlServer::Request request) {
   ControlMessage answer = carry_out(request);
   answer.request = asked.request;
   if (answer.kind == MessageKind::kRefused) {
-    journal_.say("refused: %s", answer.text.data());
+    journal_.say("refused a request: %s", answer.text.data());
   }
   control_.answer(request.connection, answer);
 }

@@ -44,10 +44,10 @@ void* copy_to_stderr(void* queue) {
 
 system::SystemResult<void> Journal::start() {
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return system::failed("make the pipe of the journal");
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return system::failed("create the pipe for the guardian's log");
   system::Fd read_end(ends[0]);
   system::Fd write_end(ends[1]);
-  if (::fcntl(write_end.get(), F_SETFL, O_NONBLOCK) != 0) return system::failed("make the journal non-blocking");
+  if (::fcntl(write_end.get(), F_SETFL, O_NONBLOCK) != 0) return system::failed("make the guardian's log non-blocking");
   const auto writer = start_thread(copy_to_stderr, reinterpret_cast<void*>(static_cast<std::intptr_t>(read_end.get())));
   if (!writer) return std::unexpected(writer.error());
   writer_ = *writer;

@@ -55,7 +55,7 @@ system::SystemResult<void> require_private(const system::Fd& fd, const std::stri
   struct stat info {};
   if (::fstat(fd.get(), &info) != 0) return system::failed("examine", path);
   if (!S_ISREG(info.st_mode) || info.st_uid != ::geteuid() || (info.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
-    return system::failed_with(EPERM, "use " + path + ", which is not a file that only we may write");
+    return system::failed_with(EPERM, "use " + path + ", which is not a regular file that only this user can write");
   }
   return {};
 }
@@ -94,19 +94,19 @@ std::string_view name(FenceReason reason) {
     case FenceReason::kNone:
       return "none";
     case FenceReason::kLeaseEnded:
-      return "the lease ended";
+      return "the lease expired";
     case FenceReason::kNoLease:
-      return "a primary without a lease";
+      return "the primary has no lease";
     case FenceReason::kPageGarbage:
-      return "the page cannot be read";
+      return "the guardian's shared memory is unreadable";
     case FenceReason::kPostmasterDied:
       return "the postmaster died before its backends";
     case FenceReason::kStopLimit:
-      return "stopping took too long";
+      return "the shutdown timed out";
     case FenceReason::kAgentGone:
-      return "the agent ended before PostgreSQL was stopped";
+      return "the agent exited before PostgreSQL was stopped";
     case FenceReason::kAsked:
-      return "asked by the agent";
+      return "requested by the agent";
   }
   return "unknown";  // read from a page that a later version wrote
 }
@@ -148,15 +148,15 @@ system::SystemResult<Page> Page::open(const std::string& path) {
   auto page = map(std::move(fd));
   if (!page) return page;
   if (layout_of(page->mapping_).header != *expected) {
-    return system::failed_with(ENODATA, "use " + path + ", which is no page of this boot and version");
+    return system::failed_with(ENODATA, "use " + path + ", which is not the guardian's shared memory file of this boot and version");
   }
   return page;
 }
 
 system::SystemResult<Page> Page::anonymous() {
   system::Fd fd(static_cast<int>(::memfd_create("matriarch page", MFD_CLOEXEC)));
-  if (!fd) return system::failed("create a page in memory");
-  if (::ftruncate(fd.get(), kSize) != 0) return system::failed("size a page in memory");
+  if (!fd) return system::failed("create the guardian's shared memory");
+  if (::ftruncate(fd.get(), kSize) != 0) return system::failed("resize the guardian's shared memory");
   return take_over(std::move(fd));
 }
 

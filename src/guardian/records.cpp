@@ -13,8 +13,8 @@ std::string quoted(std::string_view text) {
 }  // namespace
 
 std::expected<std::vector<Record>, std::string> parse_records(std::string_view text, std::string_view format) {
-  if (text.size() > kMaxRecordsSize) return complaint("it is longer than any job can be");
-  if (text.empty() || text.back() != '\0') return complaint("it is cut off: the last record has no end");
+  if (text.size() > kMaxRecordsSize) return complaint("it exceeds the maximum size");
+  if (text.empty() || text.back() != '\0') return complaint("it is truncated: the last record is not terminated");
   const auto first = text.substr(0, text.find('\0'));
   if (first != format) {
     return complaint("it begins with " + quoted(first) + ", not with '" + std::string(format) + "'");

@@ -34,11 +34,11 @@ std::vector<char*> pointers(std::vector<std::string>& arguments) {
 }  // namespace
 
 void Guardian::try_successor() {
-  if (trial_) return journal_.say("does not replace itself: a replacement is under way");
-  if (state_.supervision.phase != StopPhase::kServing) return journal_.say("does not replace itself: it is stopping");
+  if (trial_) return journal_.say("not re-executing: a re-execution is already in progress");
+  if (state_.supervision.phase != StopPhase::kServing) return journal_.say("not re-executing: the guardian is stopping");
   auto trial = system::spawn({.argv = {job_.program, "--understands", std::to_string(kUnderstands)}, .await_exec = false});
   if (!trial) {
-    journal_.say("cannot replace itself: %s", trial.error().message().c_str());
+    journal_.say("could not re-execute: %s", trial.error().message().c_str());
     return;
   }
   trial_ = trial->pid;
@@ -47,14 +47,14 @@ void Guardian::try_successor() {
 void Guardian::on_successor_tried(const system::ExitStatus& status) {
   trial_.reset();
   if (!status.success()) {
-    journal_.say("does not replace itself: the trial of %s %s", job_.program.c_str(), system::describe(status).c_str());
+    journal_.say("not re-executing: the test run of %s %s", job_.program.c_str(), system::describe(status).c_str());
     return;
   }
   const FenceInput seen = look_at_page();
   const Judgement judgement = judge(seen);
   const bool too_late = judgement.ground == Ground::kHeld && judgement.ends - seen.now < kEnoughLease;
   if (too_late || state_.fence.phase != FencePhase::kWatching || state_.supervision.phase != StopPhase::kServing) {
-    journal_.say("does not replace itself now: it is killing PostgreSQL, stopping, or close to the end of a lease");
+    journal_.say("not re-executing now: the guardian is killing PostgreSQL or stopping, or the lease is about to expire");
     return;
   }
   become_successor();
@@ -63,7 +63,7 @@ void Guardian::on_successor_tried(const system::ExitStatus& status) {
 void Guardian::become_successor() {
   auto job = system::make_sealed_memfd("matriarch job", serialize(job_), true);
   if (!job) {
-    journal_.say("cannot replace itself: %s", job.error().message().c_str());
+    journal_.say("could not re-execute: %s", job.error().message().c_str());
     return;
   }
   std::vector<int> kept = {page_.fd(), control_.listener()};
@@ -75,14 +75,14 @@ void Guardian::become_successor() {
   }
   for (const int fd : kept) keep_over_exec(fd, true);
 
-  journal_.say("replaces itself by %s", job_.program.c_str());
+  journal_.say("re-executing as %s", job_.program.c_str());
   journal_.finish();
   ::execv(job_.program.c_str(), pointers(arguments).data());
 
   const int code = errno;
   for (const int fd : kept) keep_over_exec(fd, false);
   [[maybe_unused]] const auto started = journal_.start();
-  journal_.say("cannot replace itself: exec %s: %s", job_.program.c_str(), std::strerror(code));
+  journal_.say("could not re-execute: exec %s: %s", job_.program.c_str(), std::strerror(code));
 }
 
 }  // namespace matriarch::guardian

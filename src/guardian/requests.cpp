@@ -22,14 +22,14 @@ std::expected<Launch, std::string> read_launch(const system::Fd& fd) {
 }
 
 // An agent that got no answer goes on with the data directory: what was to be a standby may come up as a primary by now.
-constexpr std::string_view kGivenUp = "the agent no longer waits for this start of PostgreSQL";
+constexpr std::string_view kGivenUp = "the agent is no longer waiting for this start of PostgreSQL";
 bool is_given_up(const ControlMessage& fork) { return fork.status != 0 && system::boot_time().count() >= fork.status; }
 
 }  // namespace
 
 ControlMessage Guardian::carry_out(ControlServer::Request& request) {
   const MessageKind kind = request.received.message.kind;
-  if (!is_agent(request.peer)) return refused(EPERM, "only the agent may ask this");
+  if (!is_agent(request.peer)) return refused(EPERM, "only the agent may make this request");
   switch (kind) {
     case MessageKind::kFork:
       return fork_postgres(request);
@@ -55,7 +55,7 @@ ControlMessage Guardian::carry_out(ControlServer::Request& request) {
     case MessageKind::kFenced:
       break;
   }
-  return refused(EINVAL, "this is no request");
+  return refused(EINVAL, "this message is not a request");
 }
 
 bool Guardian::is_agent(const system::PeerCredentials& peer) const {
@@ -63,15 +63,15 @@ bool Guardian::is_agent(const system::PeerCredentials& peer) const {
 }
 
 ControlMessage Guardian::fork_postgres(const ControlServer::Request& request) {
-  if (request.received.fds.size() != 2) return refused(EINVAL, "a launch and a descriptor for its output are needed");
+  if (request.received.fds.size() != 2) return refused(EINVAL, "a start request needs two file descriptors: the command and its output");
   const auto launch = read_launch(request.received.fds[0]);
-  if (!launch) return refused(EINVAL, "the launch is not understood: " + launch.error());
-  if (instance_.view().postmaster_alive) return refused(EEXIST, "PostgreSQL runs already");
-  if (!instance_.is_settled()) return refused(EAGAIN, "something is left of the last PostgreSQL");
+  if (!launch) return refused(EINVAL, "invalid start request: " + launch.error());
+  if (instance_.view().postmaster_alive) return refused(EEXIST, "PostgreSQL is already running");
+  if (!instance_.is_settled()) return refused(EAGAIN, "processes of the previous PostgreSQL server are still running");
   if (state_.supervision.phase != StopPhase::kServing) return refused(EBUSY, "the guardian is stopping");
   if (is_given_up(request.received.message)) return refused(ETIMEDOUT, kGivenUp);
   const FenceInput seen = look_at_page();
-  if (!may_start_postmaster(state_.fence, seen)) return refused(EACCES, "PostgreSQL has no ground to run on: no lease");
+  if (!may_start_postmaster(state_.fence, seen)) return refused(EACCES, "PostgreSQL may not run without a valid lease");
   const system::Fd nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
   const int output = request.received.fds[1].get();
   auto child = system::spawn({.argv = launch->argv,
@@ -95,9 +95,9 @@ ControlMessage Guardian::adopt_postgres(const ControlServer::Request& request) {
   if (instance_.view().postmaster_alive && instance_.postmaster() == postmaster) {
     return {.kind = MessageKind::kDone, .process = postmaster};
   }
-  if (instance_.view().postmaster_alive) return refused(EEXIST, "another PostgreSQL is under guard");
+  if (instance_.view().postmaster_alive) return refused(EEXIST, "the guardian already supervises another PostgreSQL server");
   const bool is_postgres = is_postgres_in(static_cast<pid_t>(postmaster.pid), {resolved(job_.data_directory)});
-  if (!is_postgres) return refused(ESRCH, "that process is no PostgreSQL in " + job_.data_directory);
+  if (!is_postgres) return refused(ESRCH, "that process is not a PostgreSQL server in " + job_.data_directory);
   if (auto adopted = instance_.adopt(postmaster); !adopted) return refused(adopted.error());
   instance_.set_foreign(true);
   journal_.say("PostgreSQL adopted, process %lld", static_cast<long long>(postmaster.pid));
@@ -111,7 +111,7 @@ ControlMessage Guardian::fence_postgres(const ControlServer::Request&) {
 
 // Both programs take the same arguments. The job is kept true, for a replacement of the guardian.
 ControlMessage Guardian::want_store(bool is_wanted) {
-  if (job_.agent.size() < 2) return refused(EINVAL, "the store's command does not follow from the agent's");
+  if (job_.agent.size() < 2) return refused(EINVAL, "cannot derive the store's command line from the agent's");
   if (!is_wanted) {
     job_.store.clear();
     store_.signal(SIGKILL);
@@ -125,7 +125,7 @@ ControlMessage Guardian::want_store(bool is_wanted) {
 
 ControlMessage Guardian::take_goodbye(const ControlServer::Request& request) {
   const auto code = request.received.message.status;
-  if (code < 0 || code > 255) return refused(EINVAL, "an exit code is from 0 to 255");
+  if (code < 0 || code > 255) return refused(EINVAL, "the exit code must be between 0 and 255");
   goodbye_ = Goodbye{.code = static_cast<int>(code), .leaves_postgres = request.received.message.kind == MessageKind::kGoodbyeLeaving};
   return {.kind = MessageKind::kDone};
 }

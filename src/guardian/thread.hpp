@@ -1,4 +1,4 @@
-// A thread beside the guardian's own, for work that may have to wait.
+// An additional thread of the guardian, for work that may block.
 #pragma once
 
 #include <pthread.h>
@@ -11,7 +11,8 @@
 
 namespace matriarch::guardian {
 
-// With a small stack, as all memory is locked, and with every signal blocked: they belong to the main thread.
+// The thread has a small stack, because all memory is locked. It blocks every signal, because signals belong to the
+// main thread.
 inline system::SystemResult<pthread_t> start_thread(void* (*work)(void*), void* argument) {
   constexpr std::size_t kStackSize = 64 << 10;
   pthread_attr_t attributes;

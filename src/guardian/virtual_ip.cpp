@@ -13,13 +13,13 @@ namespace matriarch::guardian {
 namespace {
 
 constexpr Duration kBetweenRenewals = std::chrono::seconds(1);
-constexpr int kAddressPriority = 20;  // below all that keeps the lease
-// Packets get lost, and a host whose guardian died answers for the address until its life is over.
+constexpr int kAddressPriority = 20;  // lower than everything that maintains the lease
+// Packets get lost, and a host whose guardian died answers for the address until the address's lifetime ends.
 constexpr std::uint64_t kFirstAnnouncements = 6;
-// For neighbours that were cut off when it moved.
+// For neighbours that were cut off when the address moved.
 constexpr std::uint64_t kRenewalsPerAnnouncement = 10;
-// Without the address this host can end no connection, and a client that waits for an answer would wait for ever. The
-// first tickle comes when a successor has the address after a switchover. Linux answers two a second at most.
+// Without the address this host cannot close its connections, and a client that waits for an answer would wait forever.
+// The first tickle is sent when, in a switchover, the successor has the address. Linux answers two a second at most.
 constexpr Duration kBeforeFirstTickle = std::chrono::milliseconds(100),
                    kBetweenTickles = std::chrono::milliseconds(550);
 constexpr int kTickles = 20;
@@ -32,7 +32,7 @@ VirtualIp::VirtualIp(system::InterfaceAddress address, Journal& journal)
 system::SystemResult<std::unique_ptr<VirtualIp>> VirtualIp::start(system::InterfaceAddress address, Journal& journal,
                                                                   Instant end) {
   std::unique_ptr<VirtualIp> ip(new VirtualIp(std::move(address), journal));
-  if (!ip->bell_) return system::failed("make an eventfd");
+  if (!ip->bell_) return system::failed("create an eventfd");
   ip->end_ = end;
   system::keep_network_rights_from_children();
   const auto run = [](void* self) -> void* {
@@ -64,7 +64,7 @@ void VirtualIp::run() {
     const Instant end = end_, now(system::boot_time());
     const bool holds = now < end, is_here = renewals_ > 0;
     if (holds && (!is_here || now >= due)) {
-      // Each time: the interface may have been made anew, and the kernel may be the one to remove the address.
+      // Repeated each time: the interface may have been recreated, and the kernel may be the one to remove the address.
       report(renew().and_then([this] { return address_.spare_other_addresses(); }));
       due = now + kBetweenRenewals;
     } else if (!holds && is_here) {

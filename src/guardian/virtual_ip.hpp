@@ -1,7 +1,7 @@
-// The address of `matriarch.vip`: on this host while it holds the lease.
+// Keeps the address of `matriarch.vip` on this host while the host holds the lease.
 //
-// A thread of its own does the work, since the kernel may make it wait and the fence must not. The address is set for
-// seconds at a time, so that it also goes when the guardian is killed or frozen.
+// A separate thread does the work, because the kernel may block it, and fencing must not wait. The address is set for a
+// few seconds at a time, so that it also disappears when the guardian is killed or frozen.
 #pragma once
 
 #include <pthread.h>
@@ -21,14 +21,15 @@ class VirtualIp {
  public:
   static constexpr std::chrono::seconds kLife{3};
 
-  // From here on the programs that the guardian starts lose the rights that this needs. `end`: see hold_until().
+  // From now on, the programs that the guardian starts do not inherit the network capabilities that this needs. `end`:
+  // see hold_until().
   static system::SystemResult<std::unique_ptr<VirtualIp>> start(system::InterfaceAddress address, Journal& journal,
                                                                 Instant end);
   ~VirtualIp();  // removes the address
   VirtualIp(const VirtualIp&) = delete;
   VirtualIp& operator=(const VirtualIp&) = delete;
 
-  // Never waits. An instant that has passed: not at all.
+  // Never blocks. An instant in the past removes the address.
   void hold_until(Instant end) noexcept;
 
  private:
@@ -44,8 +45,8 @@ class VirtualIp {
   std::optional<pthread_t> thread_;
   std::atomic<Instant> end_{};
   std::atomic<bool> stopping_{false};
-  // Of the thread.
-  std::uint64_t renewals_ = 0;  // 0: it is not here
+  // Used only by the thread.
+  std::uint64_t renewals_ = 0;  // 0: the address is not set
   int tickles_left_ = 0;
   std::string complaint_;
 };

@@ -18,12 +18,12 @@ bool is_mistaken(std::string_view expression, std::string_view file) {
 
 void assertion_failed(char const* expression, char const* function, char const* file, long line) {
   if (is_mistaken(expression, file)) return;
-  std::fprintf(stderr, "%s:%ld: %s: this does not hold: %s\n", file, line, function, expression);
+  std::fprintf(stderr, "%s:%ld: %s: assertion failed: %s\n", file, line, function, expression);
   std::abort();
 }
 
 void assertion_failed_msg(char const* expression, char const* message, char const* function, char const* file, long line) {
-  std::fprintf(stderr, "%s:%ld: %s: this does not hold: %s: %s\n", file, line, function, expression, message);
+  std::fprintf(stderr, "%s:%ld: %s: assertion failed: %s: %s\n", file, line, function, expression, message);
   std::abort();
 }
 

@@ -1,4 +1,4 @@
-// A file of authorities while the cluster's own is exchanged (docs/reference/secrets.md).
+// A file of CA certificates during a rotation of the cluster's CA (docs/reference/secrets.md).
 #pragma once
 
 #include <string>
@@ -9,10 +9,10 @@
 
 namespace matriarch::net {
 
-// A line between two certificates. To every other program it is a comment.
+// A marker line between two certificates. To every other program it is a comment.
 inline constexpr std::string_view kRetiredFollow = "# Former authorities follow. The store does not trust them.\n";
 
-// Which of the file's authorities count.
+// Which of the file's CAs are trusted.
 enum class Trusted { kAll, kUnretired, kFirst };
 
 // Each certificate in a PEM text, as PEM.

@@ -1,4 +1,4 @@
-// A clock that goes on while this machine is suspended, as a server's timeouts do. steady_clock stands still then.
+// A clock that keeps running while this machine is suspended, as a server's timeouts do. steady_clock stops then.
 #pragma once
 
 #include "system/clock.hpp"

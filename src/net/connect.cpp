@@ -126,7 +126,7 @@ asio::awaitable<NetResult<std::unique_ptr<Stream>>> Connector::connect_tcp(TcpEn
   if (connected && on_contact) on_contact();
   if (connected && endpoint.tls) connected = co_await shake_hands(*stream, endpoint);
   under_way_ = nullptr;
-  if (aborted_) co_return std::unexpected(NetError{.failure = NetFailure::kCancelled, .what = "connect: given up"});
+  if (aborted_) co_return std::unexpected(NetError{.failure = NetFailure::kCancelled, .what = "connect: cancelled"});
   if (!connected) co_return std::unexpected(connected.error());
   co_return stream;
 }

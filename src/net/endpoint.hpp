@@ -1,4 +1,4 @@
-// Whom a client talks to, and within which bounds.
+// The server that a client connects to, and the client's limits.
 #pragma once
 
 #include <chrono>

@@ -16,7 +16,7 @@ class HttpClient::Impl {
   }
   ~Impl() {
     const std::vector<Exchange*> under_way(state_->under_way.begin(), state_->under_way.end());
-    for (Exchange* exchange : under_way) exchange->abort(NetFailure::kCancelled, "the client is gone");
+    for (Exchange* exchange : under_way) exchange->abort(NetFailure::kCancelled, "the client was closed");
     state_->idle.clear();
     state_->limits.max_idle_connections = 0;
   }

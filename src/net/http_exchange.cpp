@@ -42,17 +42,17 @@ bool has_control_characters(std::string_view text) {
 std::optional<std::string> why_invalid(const HttpRequest& request) {
   if (request.method.empty() || has_control_characters(request.method) ||
       request.method.find(' ') != std::string::npos) {
-    return "not an HTTP method: '" + request.method + "'";
+    return "invalid HTTP method: '" + request.method + "'";
   }
   if (request.target.empty() || has_control_characters(request.target) ||
       request.target.find(' ') != std::string::npos) {
-    return "not a request target: '" + request.target + "'";
+    return "invalid request target: '" + request.target + "'";
   }
   for (const Header& header : request.headers) {
     const bool bad_name = header.name.empty() || has_control_characters(header.name) ||
                           header.name.find_first_of(" :") != std::string::npos;
     const bool bad_value = header.value.find_first_of(std::string_view("\r\n\0", 3)) != std::string::npos;
-    if (bad_name || bad_value) return "not a header: '" + header.name + "'";
+    if (bad_name || bad_value) return "invalid header: '" + header.name + "'";
   }
   return std::nullopt;
 }

@@ -306,7 +306,7 @@ asio::awaitable<bool> Session::serve_one() {
     if (response) co_return false;
     co_return co_await writer.finish();
   }
-  if (!response) response = HttpResponse{.status = 500, .body = "the handler gave no answer\n"};
+  if (!response) response = HttpResponse{.status = 500, .body = "the request handler returned no response\n"};
   co_return co_await respond(std::move(*response), framing);
 }
 
@@ -341,7 +341,7 @@ asio::awaitable<std::optional<Session::Parsed>> Session::receive(std::optional<H
       co_return std::nullopt;
     }
     if (!hold_body(parser.get().body().size())) {
-      refusal = plain(503, "too much is being sent at once: try again in a moment");
+      refusal = plain(503, "too much request data is being received at once: try again in a moment");
       co_return std::nullopt;
     }
     if (parser.is_done()) break;
@@ -351,7 +351,7 @@ asio::awaitable<std::optional<Session::Parsed>> Session::receive(std::optional<H
       if (refusal) co_return std::nullopt;
       const auto expected = parser.get()[http::field::expect];
       if (!expected.empty() && !boost::beast::iequals(expected, "100-continue")) {
-        refusal = plain(417, "only 100-continue can be expected");
+        refusal = plain(417, "only Expect: 100-continue is supported");
         co_return std::nullopt;
       }
       if (!expected.empty()) {

@@ -1,4 +1,4 @@
-// An answer that comes in pieces for as long as its reader likes.
+// A response that arrives in pieces for as long as its reader wants.
 #pragma once
 
 #include <chrono>
@@ -10,7 +10,7 @@ namespace matriarch::net {
 // Called with each piece of the body as it arrives; false ends the stream without an error.
 using OnChunk = std::function<bool(std::string_view)>;
 
-// How much longer the silence may last; 0 or less: it ends the stream.
+// How much longer the stream may stay idle; 0 or less ends the stream.
 using OnSilence = std::function<std::chrono::milliseconds()>;
 
 struct StreamOptions {

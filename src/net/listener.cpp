@@ -100,7 +100,7 @@ NetResult<std::vector<tcp::acceptor>> bind_tcp(asio::any_io_executor executor, c
   const std::string where = readable(address, port);
   error_code code;
   const auto endpoints = endpoints_of(executor, address, port, code);
-  if (code) return cannot_listen(where, "the name has no address (" + code.message() + ")");
+  if (code) return cannot_listen(where, "could not resolve the host name (" + code.message() + ")");
 
   std::vector<tcp::acceptor> acceptors;
   error_code unavailable;
@@ -147,7 +147,7 @@ NetResult<stream_protocol::acceptor> bind_unix(asio::any_io_executor executor, c
   if (!code) acceptor.bind(stream_protocol::endpoint(listen.path), code);
   if (!code && ::chmod(listen.path.c_str(), listen.mode) != 0) code = system_error(errno);
   if (!code) acceptor.listen(stream_protocol::acceptor::max_listen_connections, code);
-  if (code == asio::error::address_in_use) return cannot_listen(where, "another process listens there");
+  if (code == asio::error::address_in_use) return cannot_listen(where, "another process is listening on that socket");
   if (code) return cannot_listen(where, code.message());
   return acceptor;
 }

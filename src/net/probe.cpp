@@ -14,11 +14,11 @@ namespace {
 
 namespace asio = boost::asio;
 
-// A connection, and an attempt to make one, are given up after so many probes.
+// A connection, and an attempt to make one, are abandoned after this many unanswered probes.
 constexpr int kMostUnanswered = 10;
-// A host that is silent for longer gets one attempt at a time.
+// A host that is unreachable for more probes than this gets one connection attempt at a time.
 constexpr int kMostKnocks = 600;
-// A process that dies may close its listener last: the first new connection is still taken, and the second refused.
+// A dying process may close its listener last: the first new connection is still accepted, and the second is refused.
 constexpr int kRetriesAtOnce = 2;
 
 class Prober : public std::enable_shared_from_this<Prober> {
@@ -34,7 +34,7 @@ class Prober : public std::enable_shared_from_this<Prober> {
   Prober(const Prober&) = delete;
   Prober& operator=(const Prober&) = delete;
 
-  // The interval is counted from this probe, so that a delay of this process is not taken for silence of the host.
+  // The interval is counted from this probe, so that a delay of this process is not mistaken for an unreachable host.
   void send() {
     if (stream_ && ::send(stream_->socket().native_handle(), &kProbeByte, 1, MSG_DONTWAIT | MSG_NOSIGNAL) == 1)
       ++unacknowledged_;
@@ -51,7 +51,7 @@ class Prober : public std::enable_shared_from_this<Prober> {
 
  private:
   void judge() {
-    if (!stream_ && !connector_) return;  // the attempt has told its outcome
+    if (!stream_ && !connector_) return;  // the connection attempt has reported its outcome
     const int before = unacknowledged_;
     const bool was_acknowledged = stream_ &&
                                   ::ioctl(stream_->socket().native_handle(), SIOCOUTQ, &unacknowledged_) == 0 &&
@@ -67,7 +67,7 @@ class Prober : public std::enable_shared_from_this<Prober> {
     tell_(was_acknowledged ? ProbeOutcome::kAcknowledged : ProbeOutcome::kUnanswered);
   }
 
-  // TCP retransmits ever more rarely, which would stretch a silence. A new connection is a packet that leaves now.
+  // TCP retransmits less and less often, which would make an outage seem longer. A new connection sends a packet now.
   void knock() {
     if (!address_) return;
     if (std::ssize(knocks_) >= kMostUnanswered) knocks_.pop_front();
@@ -109,7 +109,7 @@ class Prober : public std::enable_shared_from_this<Prober> {
     if (!stream) return stream.error().failure == NetFailure::kRefused ? refused() : tell_(ProbeOutcome::kUnanswered);
     stream_ = std::move(*stream);
     end_silence();
-    boost::system::error_code unsettled;  // then it has ended already, which is noticed below
+    boost::system::error_code unsettled;  // then the connection is already closed, which is noticed below
     stream_->socket().set_option(asio::ip::tcp::no_delay(true), unsettled);
     if (const auto address = stream_->socket().remote_endpoint(unsettled); !unsettled) address_ = address;
     // The other side never writes: this is the end of the connection.
@@ -141,7 +141,7 @@ class Prober : public std::enable_shared_from_this<Prober> {
   int unacknowledged_ = 0;  // bytes
   int unanswered_ = 0;      // probes in a row
   int retries_at_once_ = 0;
-  std::optional<Stream::Socket::endpoint_type> address_;  // that has answered last
+  std::optional<Stream::Socket::endpoint_type> address_;  // the address that answered last
   std::deque<std::shared_ptr<Stream::Socket>> knocks_;    // the oldest first
   int silent_for_ = 0;                                    // probes in a row, over all connections
 };

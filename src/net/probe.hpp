@@ -1,4 +1,5 @@
-// Whether a host lives, asked of its kernel: TCP acknowledges a byte without any process or disk there.
+// Checks whether a host is up by asking its kernel: TCP acknowledges a byte without involving any process or disk
+// there.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -10,7 +11,7 @@
 
 namespace matriarch::net {
 
-// Neither HTTP nor TLS begins with it, so probes need no port of their own (ServerLimits::takes_probes).
+// Neither HTTP nor TLS begins with this byte, so probes need no port of their own (ServerLimits::takes_probes).
 inline constexpr char kProbeByte = '\0';
 
 enum class ProbeOutcome { kAcknowledged, kRefused, kUnanswered };
@@ -20,7 +21,7 @@ enum class ProbeOutcome { kAcknowledged, kRefused, kUnanswered };
 std::shared_ptr<void> start_probing(const boost::asio::any_io_executor& executor, TcpEndpoint endpoint,
                                     std::chrono::milliseconds interval, std::function<void(ProbeOutcome)> tell);
 
-// For each, whether it takes a TCP connection within that time. Nothing is sent. Blocks.
+// For each endpoint, whether it accepts a TCP connection within that time. Nothing is sent. Blocks.
 std::vector<bool> take_connections(const std::vector<TcpEndpoint>& endpoints, std::chrono::milliseconds time);
 
 }  // namespace matriarch::net

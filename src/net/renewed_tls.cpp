@@ -42,15 +42,15 @@ std::vector<Stamp> stamps_of(const std::vector<std::string>& files) {
 }  // namespace
 
 struct RenewedTls::State {
-  std::function<NetResult<TlsContext>()> make;  // none: it stays
+  std::function<NetResult<TlsContext>()> make;  // null: the context is fixed
   std::vector<std::string> files;
   std::atomic<TlsContext> current;
-  std::atomic<std::chrono::sys_seconds> ends{std::chrono::sys_seconds::max()};  // its certificate
+  std::atomic<std::chrono::sys_seconds> ends{std::chrono::sys_seconds::max()};  // certificate expiry
   std::mutex reading;
-  std::vector<Stamp> stamps;  // of what `current` was made of
+  std::vector<Stamp> stamps;  // of the files that `current` was made from
 
   NetResult<void> read() {
-    const auto seen = stamps_of(files);  // first: a change in the middle is found at the next look
+    const auto seen = stamps_of(files);  // first, so that a change during the read is found at the next check
     auto made = make();
     if (!made) return std::unexpected(made.error());
     current.store(std::move(*made));
@@ -85,7 +85,7 @@ NetResult<RenewedTls> RenewedTls::open(const TlsServerSettings& settings) {
 
 TlsContext RenewedTls::context() const {
   if (state_ == nullptr) return nullptr;
-  // Whoever finds another thread reading goes on with what there is.
+  // If another thread is reading the files, continue with the current context.
   const std::unique_lock reading(state_->reading, std::try_to_lock);
   if (reading && state_->make && stamps_of(state_->files) != state_->stamps)
     (void)state_->read();  // tried again with the next connection
@@ -107,7 +107,7 @@ std::string RenewedTls::trouble() const {
   std::tm date{};
   char text[32] = {};
   if (::gmtime_r(&end, &date) != nullptr) std::strftime(text, sizeof text, "%Y-%m-%d %H:%M UTC", &date);
-  return " (our certificate " + file + " has ended on " + text + ")";
+  return " (the local certificate " + file + " expired on " + text + ")";
 }
 
 std::vector<Validity> validities_in(const std::string& path) {
@@ -124,7 +124,7 @@ std::vector<Validity> validities_in(const std::string& path) {
     }
     found.push_back({.begins = moment(begin), .ends = moment(end)});
   }
-  ::ERR_clear_error();  // the end of the file is an error, which this thread's next connection would find
+  ::ERR_clear_error();  // the end of the file is an error, which this thread's next connection would see
   return found;
 }
 
@@ -135,7 +135,7 @@ std::optional<Validity> validity_of(const std::string& path) {
 
 NetError explained(NetError error, const RenewedTls& ours) {
   const auto is_alert = [&](const std::string& name) { return error.what.contains("alert " + name); };
-  // TLS 1.3 has an alert of its own for it; Go and Java, and TLS 1.2, use the others.
+  // TLS 1.3 has a specific alert for a missing certificate; Go, Java and TLS 1.2 use the other two.
   const bool is_wanted =
       is_alert("certificate required") || is_alert("bad certificate") || is_alert("handshake failure");
   error.what += is_wanted && !has_certificate(ours) ? " (no client certificate is configured)" : ours.trouble();

@@ -1,5 +1,5 @@
-// A TLS context that follows its files: each new connection uses what they hold then. While the files cannot be used,
-// as when only half of them are renewed, the previous context stays in force. Any thread.
+// A TLS context that follows its files: each new connection uses their current contents. While the files cannot be
+// used, as when only some of them are renewed, the previous context stays in force. Safe on any thread.
 #pragma once
 
 #include <chrono>
@@ -26,7 +26,7 @@ class RenewedTls {
   TlsContext context() const;
   // Reads the files whether they have changed or not; the error names the one that cannot be used.
   NetResult<void> refresh() const;
-  // " (our certificate FILE has ended on ...)" when it has, for what is said of a connection that failed; else nothing.
+  // " (the local certificate FILE expired on ...)" if it has expired, to append to a connection error; otherwise empty.
   std::string trouble() const;
 
  private:
@@ -36,8 +36,8 @@ class RenewedTls {
   std::shared_ptr<State> state_;
 };
 
-// A server that refuses our certificate says little of why. This adds to the error what is known on our side: that our
-// certificate has expired, or that none is configured.
+// A server that refuses our certificate says little about why. This adds to the error what is known on our side: that
+// our certificate has expired, or that none is configured.
 NetError explained(NetError error, const RenewedTls& ours);
 bool has_certificate(const RenewedTls& ours);
 

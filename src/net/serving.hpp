@@ -1,4 +1,4 @@
-// What a server listens on and serves: its bounds, its clients, and who answers them.
+// What a server listens on and serves: its limits, its clients, and its handlers.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -15,11 +15,12 @@ namespace matriarch::net {
 struct ServerLimits {
   std::size_t max_header = 64u << 10;
   std::size_t max_body = 4u << 20;  // larger: 413
-  // Of all connections together, but for bodies of a few kilobytes, which always pass; more: 503. Unix sockets have no
-  // such limit.
+  // For all connections together; above it: 503. Bodies of a few kilobytes always pass, and Unix sockets have no such
+  // limit.
   std::size_t max_bodies = 16u << 20;
-  // More: the one that has owed a whole request for longest is closed, else the new one is refused. Unix sockets have a
-  // limit of their own, so that no crowd from outside keeps out the processes of this node.
+  // Above this, the connection that has been waiting longest for a complete request is closed; if there is none, the
+  // new one is refused. Unix sockets have their own limit, so that outside clients cannot lock out the processes of
+  // this node.
   std::size_t max_connections = 512;
   // For the TLS handshake; for a request's head once its first byte came.
   std::chrono::milliseconds header_timeout{5'000};
@@ -52,14 +53,14 @@ class ChunkWriter {
 using HttpHandler = std::function<boost::asio::awaitable<std::optional<HttpResponse>>(
     HttpRequest request, PeerInfo peer, ChunkWriter& writer)>;
 
-// Judges a request by its head while its body is still to come; an answer refuses it, and the body is not read. What
-// came whole goes to the handler at once, which judges for itself.
+// Checks a request's head while its body has yet to arrive. Returning a response refuses the request, and the body is
+// not read. A request that arrived complete goes straight to the handler, which makes its own check.
 using Doorkeeper = std::function<std::optional<HttpResponse>(const HttpRequest& head, const PeerInfo& peer)>;
 
 struct ListenTcp {
   std::string address;  // an address, "*" or "" for all; a name is resolved
   std::uint16_t port = 0;
-  std::optional<TlsServerSettings> tls;  // read anew when the files change
+  std::optional<TlsServerSettings> tls;  // read again when the files change
   bool finds_users = false;              // see PeerInfo::user
 };
 struct ListenUnix {

@@ -1,4 +1,4 @@
-// AES-256 in counter mode. It hides a text, and does not prove who wrote it.
+// AES-256 in counter mode. It hides a text, but does not authenticate it.
 #pragma once
 
 #include <optional>

@@ -127,7 +127,7 @@ NetResult<TlsContext> make_server_context(const TlsServerSettings& settings) {
   auto context = new_context(ssl::context::tls_server);
   ::SSL_CTX_set_options(context->native_handle(), SSL_OP_NO_RENEGOTIATION);
   set_resumption(context->native_handle(), settings.verify_client == VerifyClient::kNone);
-  if (settings.certfile.empty()) return tls_failure("TLS needs a certfile");
+  if (settings.certfile.empty()) return tls_failure("TLS requires a certfile");
   const KeyPair pair{settings.certfile, settings.keyfile, settings.keyfile_password};
   if (auto used = use_key_pair(*context, pair); !used) return std::unexpected(used.error());
   if (!settings.cafile.empty()) {

@@ -18,7 +18,7 @@ StoreError unknown_if(bool may_be_done, StoreError error) {
 }
 
 StoreError session_has_ended() {
-  return {StoreFailure::kLost, "the session has ended"};
+  return {StoreFailure::kLost, "the session has expired or was closed"};
 }
 
 StoreError held_by(const std::string& holder) {

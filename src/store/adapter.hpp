@@ -43,8 +43,8 @@ StoreError session_has_ended();
 StoreError held_by(const std::string& holder);
 // A renewal did not find our name in the leader key: kLost for another name, kConflict for none.
 StoreError lost_to(const std::string& holder);
-// Anything but a definite kLost becomes kUnreachable, which leaves the lease as it is. A token or a right that was
-// revoked says nothing about who leads.
+// Anything but a definite kLost becomes kUnreachable, which leaves the lease as it is. A revoked token or permission
+// says nothing about which member is the leader.
 StoreError while_renewing(StoreError error);
 // A renewal found our name under an earlier session, and could not bind the key to the present one. A conflict means
 // that somebody else has written the key, so the lease is lost. Otherwise as while_renewing().

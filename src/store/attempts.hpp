@@ -1,5 +1,5 @@
-// A request that is sent again and again until its deadline: how long each attempt may take, the pauses between them,
-// and what the caller is told when none succeeds.
+// A request that is retried until its deadline: how long each attempt may take, the pauses between them, and what the
+// caller is told when none succeeds.
 #pragma once
 
 #include <algorithm>
@@ -26,7 +26,7 @@ class FailedAttempts {
   // Returns the pause before the next attempt.
   Milliseconds add(StoreError error) {
     may_be_done_ = may_be_done_ || error.failure == StoreFailure::kUnknown;
-    // The last attempts are short. That one of them timed out must not hide a better reason from before.
+    // The last attempts are short. A timeout of one of them must not hide a more informative earlier error.
     if (std::chrono::steady_clock::now() >= ends_at_ && !last_.what.empty()) error.what = last_.what;
     last_ = std::move(error);
     return backoff_.after_failure();

@@ -1,4 +1,4 @@
-// Logs the failures that only the operator can mend: a certificate, a password, a permission. A failing request is
+// Logs the failures that only the operator can fix: a certificate, a password, a permission. A failing request is
 // repeated many times a second, so the same text is logged at most once a minute.
 #pragma once
 

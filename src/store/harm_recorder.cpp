@@ -22,7 +22,7 @@ void HarmRecorder::take(const model::RecordedEvent& event) {
     boost::asio::co_spawn(executor_, write_all(), [this](const std::exception_ptr& thrown) {
       if (!thrown) return;
       is_writing_ = false;
-      journal_.log(ports::Level::kError, "the write of the record of harms ended with an exception");
+      journal_.log(ports::Level::kError, "could not write the persistent alerts to the store: unexpected exception");
     });
   });
 }
@@ -32,7 +32,8 @@ boost::asio::awaitable<void> HarmRecorder::write_all() {
   while (!waiting_.empty()) {
     const auto view = store_.view();
     const auto count = std::ssize(waiting_);
-    ports::StoreResult<model::Revision> written = std::unexpected(ports::StoreError{.what = "it was not read yet"});
+    ports::StoreResult<model::Revision> written =
+        std::unexpected(ports::StoreError{.what = "the store has not been read yet"});
     if (view) {
       model::Ledger next = view->harms;
       for (const auto& event : waiting_) model::put_on_record(next.document, event, me_);
@@ -45,7 +46,8 @@ boost::asio::awaitable<void> HarmRecorder::write_all() {
     }
     const auto pause = backoff.after_failure();
     if (pause < kLongestHarmPause && 2 * pause >= kLongestHarmPause)
-      journal_.log(ports::Level::kWarning, "the store does not take the record of harms: " + written.error().what);
+      journal_.log(ports::Level::kWarning,
+                   "could not write the persistent alerts to the store: " + written.error().what);
     const bool has_slept = co_await clock_.sleep_until(clock_.now() + pause);
     if (!has_slept) break;
   }

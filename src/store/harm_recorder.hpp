@@ -1,4 +1,4 @@
-// Puts this member's events on the store's record of harms (model/harms.hpp).
+// Writes this member's events to the store's record of persistent alerts (model/harms.hpp).
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -11,7 +11,7 @@
 
 namespace matriarch::store {
 
-// On the store's executor, which must not run any more when this is destroyed.
+// Runs on the store's executor, which must have stopped when this object is destroyed.
 class HarmRecorder {
  public:
   HarmRecorder(boost::asio::any_io_executor executor, ports::Store& store, ports::Clock& clock, ports::Journal& journal,

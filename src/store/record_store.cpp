@@ -98,8 +98,8 @@ RecordStore::Written RecordStore::begin_anew(std::string system_id, Milliseconds
   const auto before = co_await read(timeout);
   if (!before) co_return std::unexpected(before.error());
   // A request that has timed out may still arrive when the cluster serves again, so this write and the last one are
-  // conditional on a version. /sync is emptied and not removed: else a former primary's late request to create it would
-  // succeed.
+  // conditional on a version. /sync is emptied and not removed: otherwise a former primary's late request to create it
+  // would succeed.
   if (const Revision sync = (*before)->sync.revision; !sync.absent()) {
     model::WriteSync nobody{.expected = sync};
     auto emptied = co_await write_sync(std::move(nobody), timeout);
@@ -140,20 +140,22 @@ StoreResult<Revision> RecordStore::not_made(const Change& change, const Found& f
   std::string what = fmt::format("/{} is at version {}", change.name, present ? present->mod_revision : 0);
   if (change.expected) what += fmt::format(", expected {}", change.expected->value);
   if (change.led_by) {
-    what = fmt::format("{} does not lead, but {}", *change.led_by, found.leader ? found.leader->value : "nobody");
+    what = fmt::format("{} is not the leader: the leader key belongs to {}", *change.led_by,
+                       found.leader ? found.leader->value : "nobody");
   }
   return failed(StoreFailure::kConflict, std::move(what));
 }
 
 StoreResult<Revision> RecordStore::after_removal(const Change& change, const StoreResult<ClusterPtr>& read) {
   if (read) return (*read)->revision;
-  return failed(StoreFailure::kUnknown,
-                fmt::format("/{} is removed, but could not be read again: {}", change.name, read.error().what));
+  return failed(StoreFailure::kUnknown, fmt::format("/{} was removed, but reading the store afterwards failed: {}",
+                                                    change.name, read.error().what));
 }
 
 StoreResult<void> RecordStore::after_deletion(const StoreResult<ClusterPtr>& read) {
   if (read) return {};
-  return failed(read.error().failure, "the cluster is deleted, but could not be read again: " + read.error().what);
+  return failed(read.error().failure,
+                "the cluster was deleted, but reading the store afterwards failed: " + read.error().what);
 }
 
 }  // namespace matriarch::store

@@ -49,8 +49,8 @@ class RecordStore : public ports::Store {
   AsyncResult<void> copy_records(ClusterPtr from, Milliseconds timeout) final;
   Written replace_initialize(std::string text, Revision expected, Milliseconds timeout) final;
 
-  // Sends a write of the kind that takes the leader key, made so that it changes nothing. kRejected: the store would
-  // refuse the real one, for want of space or rights.
+  // Sends a write of the kind that acquires the leader key, built so that it changes nothing. kRejected: the store
+  // would refuse the real write, for lack of space or permissions.
   using Rehearsed = AsyncResult<void>;
   virtual Rehearsed rehearse_write(Milliseconds timeout) = 0;
 
@@ -61,8 +61,8 @@ class RecordStore : public ports::Store {
     std::optional<layout::Record> leader = {};
     std::int64_t revision = 0;  // of the whole store
   };
-  // kConflict, with the reason. But if an earlier answer was lost (`may_be_ours`) and the record is as wanted, that
-  // attempt has made the change: then its revision.
+  // Returns kConflict, with the reason. But if an earlier answer was lost (`may_be_ours`) and the record is as wanted,
+  // that attempt has made the change, and its revision is returned.
   static StoreResult<Revision> not_made(const Change& change, const Found& found, bool may_be_ours);
   // The result of a removal, from the read that followed it. For stores whose answer to a removal has no revision.
   static StoreResult<Revision> after_removal(const Change& change, const StoreResult<ClusterPtr>& read);

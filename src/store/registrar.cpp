@@ -39,7 +39,7 @@ void Registrar::follow_board() {
                           is_writing_ = false;
                           if (thrown)
                             journal_.log(ports::Level::kError,
-                                         "the write of the list of members ended with an exception");
+                                         "could not write the list of members to the store: unexpected exception");
                         });
 }
 
@@ -55,9 +55,9 @@ boost::asio::awaitable<void> Registrar::write_after(model::Milliseconds delay) {
   if (written) record_events(before->roster, *next);
   const bool is_refused = !written && written.error().failure == ports::StoreFailure::kRejected;
   if (is_refused && !was_refused_)
-    journal_.log(
-        ports::Level::kWarning,
-        "the store refuses the list of members, so status may not show a lost member: " + written.error().what);
+    journal_.log(ports::Level::kWarning,
+                 "the store refused to write the list of members, so `status` may not show a member that is down: " +
+                     written.error().what);
   was_refused_ = is_refused;
 }
 

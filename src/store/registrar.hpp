@@ -1,5 +1,5 @@
-// Keeps the roster up to date. Every agent does so, since the leader may be a Patroni, or there may be none. The leader
-// waits least before it writes, so the others usually find nothing left to do.
+// Keeps the roster up to date. Every agent does so, because the leader may run Patroni, or there may be no leader. The
+// leader waits least before it writes, so the others usually find nothing left to do.
 #pragma once
 
 #include <boost/asio/steady_timer.hpp>
@@ -12,7 +12,7 @@
 
 namespace matriarch::store {
 
-// On the store's executor, which must not run any more when this is destroyed.
+// Runs on the store's executor, which must have stopped when this object is destroyed.
 class Registrar {
  public:
   Registrar(const boost::asio::any_io_executor& executor, ports::Store& store, const ports::Board& board,

@@ -8,11 +8,12 @@ namespace {
 
 using EntryState = model::RosterEntry::State;
 
-// A loss may be put on record by an agent that was away itself, and has only the time of the last renewal. Whoever saw
-// the member later corrects that; but agents that all watched differ by some seconds, too.
+// A member's loss may be recorded by an agent that was down itself, and has only the time of the last renewal. An agent
+// that saw the member later corrects the time. But agents that all watched also differ by a few seconds, which needs no
+// correction.
 constexpr std::chrono::minutes kLeastCorrection{1};
 
-// Removed members go before lost ones.
+// Removed members are dropped before lost ones.
 void forget_oldest(model::Roster& roster) {
   std::vector<std::tuple<bool, model::WallTime, model::MemberName>> absent;
   for (const auto& [name, entry] : roster.entries) {
@@ -57,7 +58,7 @@ void Sightings::note(const model::Cluster& cluster, model::WallTime now, model::
 }
 
 std::optional<model::Roster> Sightings::next_roster(const model::Cluster& cluster, model::WallTime now) const {
-  if (!cluster.system_id()) return std::nullopt;  // not made yet, or erased
+  if (!cluster.system_id()) return std::nullopt;  // the cluster is not created yet, or was erased
   model::Roster next = cluster.roster;
   for (const auto& [name, member] : cluster.members) {
     if (now < seen_.at(name).back_at.value_or(now)) continue;

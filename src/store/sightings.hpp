@@ -1,4 +1,4 @@
-// When one agent has seen each member, and what the roster should therefore say. Pure.
+// When one agent last saw each member, and what the roster should therefore say. Pure.
 #pragma once
 
 #include <map>
@@ -8,8 +8,8 @@
 
 namespace matriarch::store {
 
-// Beyond this number the oldest entries of absent members are dropped. Else the roster would grow for ever where each
-// new host has a new name.
+// Beyond this number the oldest entries of absent members are dropped. Otherwise the roster would grow forever where
+// each new host has a new name.
 inline constexpr std::size_t kMostAbsentMembers = 64;
 // `last_seen` of a present member is written this often. That bounds its error when no agent sees the member go, as in
 // a power cut of all hosts.
@@ -20,8 +20,8 @@ class Sightings {
   // A removed member counts as back when its key has been there for `time_to_leave` since.
   void note(const model::Cluster& cluster, model::WallTime now, model::Milliseconds ttl,
             model::Milliseconds time_to_leave);
-  // The store is out of reach. Keys in the next view may be left over from members that are gone, as in the very first
-  // view.
+  // Call it when the store is unreachable. Keys in the next view may be left over from members that are gone, as in the
+  // very first view.
   void interrupt() { watching_since_.reset(); }
   // The roster to write; nothing while the stored one is right. REQUIRES: `cluster` was passed to the last note().
   std::optional<model::Roster> next_roster(const model::Cluster& cluster, model::WallTime now) const;

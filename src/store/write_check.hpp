@@ -1,6 +1,6 @@
-// Whether the store would accept this node's writes. A store that is out of space, or has withdrawn a right, goes on
-// renewing leases, and a calm cluster writes nothing. Without this check the refusal would first show in a failover. It
-// costs nothing while nobody asks.
+// Whether the store would accept this node's writes. A store that is out of space, or has revoked a permission, keeps
+// renewing leases, and an idle cluster writes nothing. Without this check the refusal would first show in a failover.
+// The check costs nothing while nobody asks.
 #pragma once
 
 #include <boost/asio/steady_timer.hpp>
@@ -9,7 +9,7 @@
 
 namespace matriarch::store {
 
-// On the store's executor, which must not run any more when this is destroyed.
+// Runs on the store's executor, which must have stopped when this object is destroyed.
 class WriteCheck {
  public:
   WriteCheck(const boost::asio::any_io_executor& executor, RecordStore& store) : store_(store), answered_(executor) {}

@@ -44,13 +44,13 @@ std::expected<std::string, std::string> as_user(const std::string& user, std::ch
   if (found == nullptr) return std::unexpected("there is no user " + user);
   const Fd output(::memfd_create("as_user", MFD_CLOEXEC));
   const pid_t child = output ? ::fork() : -1;
-  if (child < 0) return std::unexpected(std::string("no process can be started"));
+  if (child < 0) return std::unexpected(std::string("could not fork a process"));
   if (child == 0) work_as(*found, groups, work, output.get());
   const auto ended = open_pidfd(child).and_then([&](const Fd& pidfd) { return wait_for_end(pidfd, limit); });
   if (!ended || !*ended) ::kill(child, SIGKILL);
   int status = 0;
   if (::waitpid(child, &status, 0) != child || status != 0)
-    return std::unexpected("the process that tried it as " + user + " has failed, or has taken too long");
+    return std::unexpected("the check as user " + user + " failed or timed out");
   return read_file("/proc/self/fd/" + std::to_string(output.get()), kLongestText)
       .transform_error(&SystemError::message);
 }

@@ -1,4 +1,4 @@
-// Lets root do something as another user would: with that user's rights, and with no way back to its own.
+// Lets root do something as another user would: with that user's rights, and unable to regain its own.
 #pragma once
 
 #include <sys/types.h>
@@ -11,14 +11,14 @@
 
 namespace matriarch::system {
 
-// Runs `work` in a copy of this process that is that user, by name or number, and returns its text.
-// `groups`: the primary one first; empty: those that the system lists for the user.
-// REQUIRES: this is root, and `work` needs no other thread.
+// Runs `work` in a forked process as that user, given by name or number, and returns its text. `groups`: the primary
+// group first; empty: the groups that the system lists for the user.
+// REQUIRES: this process is root, and `work` needs no other thread.
 std::expected<std::string, std::string> as_user(const std::string& user, std::chrono::milliseconds limit,
                                                 const std::function<std::string()>& work,
                                                 const std::vector<gid_t>& groups = {});
 
-// As as_user() takes them. A service has those of its unit, and of the moment at which it was started.
+// In the form that as_user() takes. A service has the groups of its unit, as they were when it was started.
 std::vector<gid_t> groups_of_process(pid_t pid);
 
 }  // namespace matriarch::system

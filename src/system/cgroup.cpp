@@ -72,7 +72,7 @@ std::optional<Cgroup> Cgroup::own_delegated() {
 
 SystemResult<Cgroup> Cgroup::child(const std::string& name) const {
   Cgroup made(path_ + "/" + name);
-  if (::mkdir(made.path_.c_str(), 0755) != 0 && errno != EEXIST) return failed("make the control group", made.path_);
+  if (::mkdir(made.path_.c_str(), 0755) != 0 && errno != EEXIST) return failed("create the control group", made.path_);
   // cgroup.kill came with Linux 5.14.
   if (::access((made.path_ + "/cgroup.kill").c_str(), W_OK) != 0) return failed("use", made.path_ + "/cgroup.kill");
   return made;

@@ -65,8 +65,8 @@ bool names_an_error(std::string line) {
 
 }  // namespace
 
-// The last line that names an error, for tools end with what they did about it ("removing contents of ..."). That a
-// background process of theirs has ended is a consequence: that process wrote its reason before.
+// The last line that names an error, because tools end with what they did about it ("removing contents of ..."). A line
+// about a terminated background process is only a consequence: that process wrote its reason before.
 std::string CommandResult::reason() const {
   std::string last, last_error, last_cause;
   std::istringstream lines(errors);
@@ -137,7 +137,7 @@ SystemResult<RunningCommand> RunningCommand::start(Command command) {
   running.news_ = Fd(::epoll_create1(EPOLL_CLOEXEC));
   const Fd nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC)), output = open_pipe(running.news_, running.output_.pipe),
                                                                errors = open_pipe(running.news_, running.errors_.pipe);
-  if (!output || !errors) return failed("make a pipe");
+  if (!output || !errors) return failed("create a pipe");
   if (!wanted.shares_terminal) options.redirections.push_back({STDIN_FILENO, nothing.get()});
   if (wanted.captures_output) {
     options.redirections.push_back({STDOUT_FILENO, wanted.output_file >= 0 ? wanted.output_file : output.get()});
@@ -153,12 +153,12 @@ SystemResult<RunningCommand> RunningCommand::start(Command command) {
 RunningCommand::~RunningCommand() {
   if (!child_.pidfd) return;
   kill();
-  // A killed process ends within moments unless the kernel holds it; then it stays a zombie of ours, which is harmless.
+  // A killed process ends within moments unless the kernel holds it; then it stays our zombie, which is harmless.
   if (wait_for_end(child_.pidfd, std::chrono::milliseconds(20)).value_or(false)) (void)try_reap(child_.pidfd);
 }
 
 bool RunningCommand::take_news() {
-  // First, so that all that it wrote before its end is read.
+  // Checked first, so that everything it wrote before its end is read.
   const bool has_ended = wait_for_end(child_.pidfd, std::chrono::milliseconds(0)).value_or(false);
   read_from(output_);
   read_from(errors_);
@@ -197,7 +197,7 @@ CommandResult RunningCommand::finish(bool timed_out) {
           std::move(errors_.text)};
 }
 
-// As much as the largest pipe holds, and no more: a program that never stops writing must not keep us here.
+// Reads as much as the largest pipe holds, and no more: a program that never stops writing must not keep us here.
 void RunningCommand::read_from(Stream& stream) {
   std::array<char, 65536> buffer;  // NOLINT(cppcoreguidelines-pro-type-member-init): read() fills it
   for (int reads = 0; stream.pipe && reads < 16; ++reads) {

@@ -1,4 +1,4 @@
-// A program that we run to its end, listen to, and never leave behind.
+// A program that we run to completion, whose output we read, and that we never leave running.
 //
 // Blocking code calls run(). Coroutines call postgres::run_child(), which waits for the same RunningCommand.
 #pragma once
@@ -17,20 +17,20 @@ namespace matriarch::system {
 
 struct Command {
   std::vector<std::string> argv;
-  std::vector<std::string> environment = {};  // "NAME=value", over ours; "NAME" alone takes it out
+  std::vector<std::string> environment = {};  // "NAME=value" overrides ours; "NAME" alone removes it
   bool inherits_environment = true;
   std::string working_directory = {};  // empty: ours
-  bool captures_output = true;         // false: it writes where we do
-  bool shows_errors = false;           // they go where ours do, also if its output is captured
+  bool captures_output = true;         // false: it inherits our stdout and stderr
+  bool shows_errors = false;           // it inherits our stderr, even if its output is captured
   int output_file = -1;                // a descriptor that takes the output instead, however long it is
   std::size_t most_output = 1 << 20;   // beyond this, what is captured is cut off at its beginning
-  bool shares_terminal = false;        // it reads our input, and Ctrl-C reaches it. Else it has a session of its own
+  bool shares_terminal = false;        // it reads our input, and gets Ctrl-C; otherwise it has its own session
   std::function<void(std::string_view line)> on_error_line = {};  // as it comes, ended by \n or \r
   std::chrono::milliseconds grace{0};  // between SIGTERM and SIGKILL when it has to end; 0: SIGKILL at once
   // If it fails or we end, its descendants are killed too: they might still write into its directory.
   bool kills_leftovers = false;
-  // With this, nobody continues while a descendant has survived SIGKILL, as another user's process does, or one that
-  // waits for a disk. It is called once, with their names. Without it they get one second.
+  // If set, the caller keeps waiting while a descendant has survived SIGKILL, as another user's process does, or one
+  // that waits for a disk. It is called once, with their names. If not set, survivors are waited for only one second.
   std::function<void(std::string survivors)> on_survivors = {};
 };
 
@@ -39,7 +39,7 @@ struct CommandResult {
   bool timed_out = false;  // it was killed at its limit
   std::string output = {}, errors = {};
   bool success() const { return !timed_out && status.success(); }
-  std::string reason() const;    // the line of its errors that tells most; empty: none
+  std::string reason() const;    // the most informative line of its errors; empty: none
   std::string describe() const;  // "exited with code 1: <reason>"
 };
 
@@ -74,7 +74,7 @@ class RunningCommand {
   void kill() const;       // SIGKILL to the same
   // Calls on_survivors. False if the command has none, so that nobody waits for them.
   bool report_survivors() const;
-  // Others may hold its pipes open: nobody waits for them.
+  // Does not wait for other processes that still hold the program's pipes open.
   CommandResult finish(bool timed_out);
 
  private:

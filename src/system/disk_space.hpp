@@ -35,7 +35,7 @@ std::string storage_pool_of(const std::string& path);
 DiskSpace disk_space_in(const struct statvfs& counts);
 // A `limit` of 0 is none.
 Usage within_quota(Usage of_disk, std::uint64_t used, std::uint64_t limit);
-// By the text of /proc/self/mountinfo. Empty for a mount whose device number tells.
+// Parses the text of /proc/self/mountinfo. Empty for a mount that its device number identifies.
 std::string shared_pool_in(std::string_view mountinfo, std::uint64_t mount_id);
 
 }  // namespace matriarch::system

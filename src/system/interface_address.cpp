@@ -36,7 +36,7 @@ template <typename Address>
 SystemResult<void> send_packet(const Fd& socket, const std::string& packet, const Address& to) {
   const auto* address = reinterpret_cast<const sockaddr*>(&to);
   if (::sendto(socket.get(), packet.data(), packet.size(), MSG_DONTWAIT, address, sizeof to) >= 0) return {};
-  return failed("tell the neighbours");
+  return failed("announce the address");
 }
 
 // RFC 1071. REQUIRES: an even size.
@@ -47,7 +47,8 @@ std::uint16_t internet_checksum(std::string_view bytes) {
   return static_cast<std::uint16_t>(~sum);
 }
 
-// Its sequence number lies outside the peer's window, which makes that say where it stands (RFC 9293, 3.10.7.4).
+// The segment's sequence number lies outside the peer's window, which makes the peer send an ACK with its own (RFC
+// 9293, 3.10.7.4).
 SystemResult<void> send_tickle(const Fd& socket, const inet_diag_msg& connection) {
   const inet_diag_sockid& id = connection.id;
   const bool is_v4 = connection.idiag_family == AF_INET;
@@ -93,7 +94,7 @@ SystemResult<InterfaceAddress> InterfaceAddress::parse(std::string_view address,
   const auto [end, error] = std::from_chars(length.begin(), length.end(), parsed.prefix_);
   const bool has_length = error == std::errc{} && end == length.end() && parsed.prefix_ <= 8 * parsed.bytes().size();
   if (!has_length || ::inet_pton(parsed.family_, host.c_str(), parsed.bytes_.data()) != 1)
-    return failed_with(EINVAL, "read the address " + std::string(address));
+    return failed_with(EINVAL, "parse the address " + std::string(address));
   parsed.text_ = std::string(address) + " on " + interface;
   parsed.interface_ = std::move(interface);
   return parsed;
@@ -119,8 +120,8 @@ SystemResult<void> InterfaceAddress::change(std::uint16_t type, std::uint16_t fl
   return {};
 }
 
-// IPv6: usable at once, never the source of this host's own connections, and without a say in how long the route to
-// its network lasts.
+// For IPv6, the address is usable at once, is never the source of this host's own connections, and does not affect how
+// long the route to its network lasts.
 SystemResult<void> InterfaceAddress::set(std::chrono::seconds life) const {
   const auto seconds = static_cast<std::uint32_t>(life.count());
   const ifa_cacheinfo times{.ifa_prefered = family_ == AF_INET ? seconds : 0, .ifa_valid = seconds};
@@ -160,7 +161,7 @@ SystemResult<bool> InterfaceAddress::outlives(std::chrono::seconds life) const {
   });
 }
 
-// The kernel asks, once it has forgotten what it knew.
+// Deletes the kernel's neighbour entry, so that the kernel asks the network again.
 SystemResult<bool> InterfaceAddress::is_answered(std::chrono::milliseconds patience) const {
   const auto interface = index();
   if (!interface) return std::unexpected(interface.error());
@@ -198,7 +199,7 @@ SystemResult<void> InterfaceAddress::tickle_peers() const {
                               .sdiag_protocol = IPPROTO_TCP,
                               .idiag_states = ~(1U << TCP_LISTEN | 1U << TCP_TIME_WAIT)};
   const auto all = ask_kernel(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, as_bytes(open), NETLINK_SOCK_DIAG);
-  if (!all) return failed_with(all.error().code, "list its connections");
+  if (!all) return failed_with(all.error().code, "list the connections to the address");
   const Fd socket(::socket(family_, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW));
   if (!socket) return failed("open a raw socket");
   SystemResult<void> outcome;
@@ -206,7 +207,7 @@ SystemResult<void> InterfaceAddress::tickle_peers() const {
     const auto connection = from_bytes<inet_diag_msg>(one);
     if (!as_bytes(connection.id.idiag_src).starts_with(bytes())) continue;
     if (const auto sent = send_tickle(socket, connection); !sent)
-      outcome = failed_with(sent.error().code, "tell its clients");
+      outcome = failed_with(sent.error().code, "notify the clients of the address");
   }
   return outcome;
 }

@@ -21,20 +21,21 @@ class InterfaceAddress {
 
   // The kernel removes it after `life`, unless this is called again. Needs CAP_NET_ADMIN.
   SystemResult<void> set(std::chrono::seconds life) const;
-  // That it is not there is no error. Needs CAP_NET_ADMIN.
+  // Succeeds if the address is not set. Needs CAP_NET_ADMIN.
   SystemResult<void> remove() const;
-  // When the first IPv4 address of a subnet is removed or expires, the kernel removes all later ones. This has it keep
-  // them, by the interface's promote_secondaries. Needs CAP_NET_ADMIN.
+  // When the first IPv4 address of a subnet is removed or expires, the kernel removes all later ones. This sets the
+  // interface's promote_secondaries, so that it keeps them. Needs CAP_NET_ADMIN.
   SystemResult<void> spare_other_addresses() const;
   // A gratuitous ARP (RFC 5227) or an unsolicited neighbour advertisement (RFC 4861, 7.2.6). Needs CAP_NET_RAW.
   SystemResult<void> announce() const;
-  // After remove(): has the peer of each TCP connection that this host has at the address send a packet, by a "tickle
-  // ACK" as in CTDB. If another host has the address now, it answers with a reset; else nothing comes of it. Needs
-  // CAP_NET_RAW.
+  // After remove(): makes the peer of each TCP connection that this host has at the address send a packet, by a "tickle
+  // ACK" as in CTDB. If another host has the address now, that host answers with a reset; otherwise nothing happens.
+  // Needs CAP_NET_RAW.
   SystemResult<void> tickle_peers() const;
-  // Another host has it, as a question by ARP or neighbour discovery shows. Takes `patience`. Needs CAP_NET_ADMIN.
+  // Whether another host has the address, as ARP or neighbour discovery shows. Blocks for `patience`. Needs
+  // CAP_NET_ADMIN.
   SystemResult<bool> is_answered(std::chrono::milliseconds patience) const;
-  // Some interface of this host has it for longer than `life`.
+  // Whether some interface of this host has the address for longer than `life`.
   SystemResult<bool> outlives(std::chrono::seconds life) const;
 
  private:
@@ -50,9 +51,9 @@ class InterfaceAddress {
   std::string interface_, text_;
 };
 
-// This process has CAP_NET_ADMIN and CAP_NET_RAW, and keeps them through exec.
+// Whether this process has CAP_NET_ADMIN and CAP_NET_RAW, and keeps them through exec.
 bool has_ambient_network_rights();
-// What this process forks from now on loses both at its exec.
+// The processes that this one forks from now on lose both capabilities at their exec.
 void keep_network_rights_from_children();
 
 }  // namespace matriarch::system

@@ -22,7 +22,8 @@
 namespace matriarch::system {
 namespace {
 
-// A ring: byte number n of the log lies at n % kKept. Mapped, so that keeping it is no write that could wait.
+// A ring: byte number n of the log lies at n % kKept. It is memory-mapped, so that keeping bytes needs no write that
+// could block.
 struct Ring {
   static constexpr std::size_t kKept = 65'536;
   std::atomic<std::uint64_t> written;
@@ -35,7 +36,8 @@ struct Ring {
   }
 };
 
-// A new file each time: whoever copies for an earlier server goes on with its own. Null: it has said why not.
+// Creates a new file each time, so that the copier of an earlier server keeps its own. Returns null after printing why
+// it failed.
 template <typename T>
 T* map_new_file(const std::string& file) {
   (void)::unlink(file.c_str());  // fails when there is none
@@ -44,7 +46,7 @@ T* map_new_file(const std::string& file) {
   void* const place =
       errno == 0 ? ::mmap(nullptr, sizeof(T), PROT_READ | PROT_WRITE, MAP_SHARED, fd.get(), 0) : MAP_FAILED;
   if (place != MAP_FAILED) return static_cast<T*>(place);
-  std::fprintf(stderr, "cannot keep %s: %s\n", file.c_str(), std::strerror(errno));
+  std::fprintf(stderr, "could not create %s: %s\n", file.c_str(), std::strerror(errno));
   return nullptr;
 }
 
@@ -63,7 +65,7 @@ void write_all(std::string_view bytes) {
 
 template <typename Take>
 void copy_input(const std::string& file, Take take) {
-  // What it copies for decides when it ends, and that one's last words count.
+  // The copier ends only when the program that it copies for has ended, so that the program's last lines are kept.
   for (const int number : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGPIPE, SIGXFSZ}) (void)std::signal(number, SIG_IGN);
   // Long messages of several processes get mixed when the pipe is full. The system may refuse a larger one.
   (void)::fcntl(STDIN_FILENO, F_SETPIPE_SZ, 1 << 20);

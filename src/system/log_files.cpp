@@ -14,7 +14,7 @@
 namespace matriarch::system {
 namespace {
 
-// A site's log_filename may be postgresql-%Y%m%d.log, whose files must not be taken for ours and removed.
+// The user's log_filename may be postgresql-%Y%m%d.log, whose files must not be taken for ours and removed.
 constexpr std::string_view kBeforeNumber = "postgresql-part-";
 constexpr std::uint64_t kFilesOfALog = 16;
 
@@ -72,10 +72,10 @@ SystemResult<void> LogFileWriter::append(std::string_view& lines) {
       written += static_cast<std::size_t>(done);
       continue;
     }
-    const auto failure = failed("write in", place_.directory);
+    const auto failure = failed("write to a log file in", place_.directory);
     const std::size_t whole = lines.substr(0, written).rfind('\n') + 1;
     lines.remove_prefix(whole);
-    // If half a line cannot be taken back, the next one goes into a new file.
+    // If half a line cannot be truncated away, the next line goes into a new file.
     if (written > whole)
       std::ignore = ::ftruncate(file_.get(), ::lseek(file_.get(), 0, SEEK_CUR) - static_cast<off_t>(written - whole));
     file_.reset();
@@ -102,7 +102,7 @@ SystemResult<void> LogFileWriter::open_with_room_for(std::size_t bytes) {
 
   const std::string path = path_of_log_file(place_.directory, goes_on ? newest.number : newest.number + 1);
   struct stat directory{};
-  if (::stat(place_.directory.c_str(), &directory) != 0) return failed("look at", place_.directory);
+  if (::stat(place_.directory.c_str(), &directory) != 0) return failed("stat the directory", place_.directory);
   Fd file(::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
   if (!file || ::fchmod(file.get(), 0600 | (directory.st_mode & S_IRGRP)) != 0) return failed("open", path);
   file_ = std::move(file);
@@ -110,7 +110,7 @@ SystemResult<void> LogFileWriter::open_with_room_for(std::size_t bytes) {
   return {};
 }
 
-// Until there is room for one more whole file.
+// Removes files until one more full file fits.
 SystemResult<void> LogFileWriter::remove_oldest(const std::vector<LogFile>& full) const {
   std::uint64_t used = 0;
   for (const LogFile& file : full) used += file.size;

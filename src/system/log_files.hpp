@@ -28,8 +28,8 @@ std::string path_of_log_file(const std::string& directory, std::uint64_t number)
 // The oldest first.
 SystemResult<std::vector<LogFile>> list_log_files(const std::string& directory);
 
-// The directory is made if it is missing. Files are for our user alone, and for the group if that may read the
-// directory. They may be removed, renamed or emptied at any time, and two writers may overlap.
+// The directory is created if it is missing. Only our user may read the files, and also the group if it may read the
+// directory. The files may be removed, renamed or emptied at any time, and two writers may overlap.
 class LogFileWriter {
  public:
   explicit LogFileWriter(LogPlace place) : place_(std::move(place)) {}

@@ -19,7 +19,7 @@ std::string_view without_time_of_server(std::string_view line) {
     if (!begins_like(line, shape)) continue;
     const std::string_view rest = line.substr(shape.size());
     const auto zone = rest.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ+-0123456789");
-    // What follows pgBackRest's time is no zone, but its process: "P00".
+    // What follows pgBackRest's time is not a zone, but its process: "P00".
     const bool is_zone = zone >= 3 && zone <= kLongestZone && !begins_like(rest, "P00");
     return is_zone ? rest.substr(rest[zone] == ' ' ? zone + 1 : zone) : line;
   }
@@ -36,7 +36,7 @@ void append_stamped(std::string& lines, std::string_view line, std::string_view 
 
 }  // namespace
 
-// Not by <format> or strftime, which would double the size of the guardian.
+// Avoids <format> and strftime, which would double the size of the guardian.
 std::string log_stamp(std::chrono::system_clock::time_point time) {
   const auto day = std::chrono::floor<std::chrono::days>(time);
   const std::chrono::year_month_day date(day);

@@ -16,7 +16,7 @@ constexpr std::size_t kPage = 4 * kLongestLogLine;
 // A file that has just been rotated away is empty.
 SystemResult<std::string> read_at(const std::string& path, std::uint64_t offset, std::size_t most) {
   constexpr int kFlags = O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
-  // Noting the access would be a write, which may hang. Only the owner can ask for that.
+  // Updating the access time would be a write, which may hang. Only the file's owner can use O_NOATIME.
   Fd file(::open(path.c_str(), kFlags | O_NOATIME));
   if (!file && errno == EPERM) file.reset(::open(path.c_str(), kFlags));
   if (!file) return errno == ENOENT ? SystemResult<std::string>() : failed("open", path);
@@ -34,7 +34,7 @@ struct StampedLine {
 
 // The first that begins at `offset` or after it, and before `end`.
 SystemResult<StampedLine> next_stamped_line(const std::string& path, std::uint64_t offset, std::uint64_t end) {
-  constexpr std::size_t kStep = 16 << 10, kOverlap = 64;  // which has room for a stamp
+  constexpr std::size_t kStep = 16 << 10, kOverlap = 64;  // the overlap fits a stamp
   for (; offset < end; offset += kStep) {
     // It begins with the byte before, which tells whether a line begins here.
     auto text = read_at(path, offset == 0 ? 0 : offset - 1, kStep + kOverlap);
@@ -48,7 +48,7 @@ SystemResult<StampedLine> next_stamped_line(const std::string& path, std::uint64
   return StampedLine();
 }
 
-// Of the first line from `since` on, by bisection; the size of the file if it has none.
+// The offset of the first line from `since` on, found by bisection; the size of the file if there is no such line.
 SystemResult<std::uint64_t> offset_since(const std::string& path, std::uint64_t size, std::string_view since) {
   std::uint64_t found = size;
   for (std::uint64_t low = 0, high = size; low < high;) {
@@ -98,7 +98,7 @@ SystemResult<LogPage> read_log_page(const std::string& directory, LogPosition fr
   if (!begin) return std::unexpected(begin.error());
 
   auto file = std::ranges::lower_bound(*files, begin->file, {}, &LogFile::number);
-  if (file == files->end()) file = files->begin();  // all were removed, and the numbers have begun anew
+  if (file == files->end()) file = files->begin();  // all files were removed, and numbering has restarted
   LogPage page{.lines = {}, .next = *begin, .has_gap = file->number != begin->file || file->size < begin->offset};
   if (page.has_gap) page.next = {.file = file->number};
   auto text = read_at(path_of_log_file(directory, file->number), page.next.offset, kPage);

@@ -26,7 +26,7 @@ std::string note_of_dropped(std::uint64_t lines, std::string_view next) {
   const std::string_view stamp = stamp_of_line(next);
   return (stamp.empty() ? log_stamp(std::chrono::system_clock::now()) : std::string(stamp)) +
          " [matriarch] WARNING:  " + std::to_string(lines) +
-         " lines were dropped here, because the disk of this log did not take them\n";
+         " lines were dropped here, because they could not be written to the log's disk\n";
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
-// Between a server and the disk of its log: a queue with a bound, and a thread that alone touches that disk. So the
-// server does not wait for a disk that hangs. What the disk does not take is dropped, the oldest lines first, and
-// counted.
+// Sits between a server and the disk of its log: a bounded queue, and one thread that writes to that disk. So the
+// server does not wait for a disk that hangs. Lines that cannot be written are dropped, the oldest first, and counted.
 #pragma once
 
 #include <sys/types.h>
@@ -29,7 +28,7 @@ struct LogTally {
   pid_t writer = 0;
   std::array<char, PATH_MAX> directory{};  // ends with a zero
 
-  bool has_writer() const;  // its process runs
+  bool has_writer() const;  // whether the writing process is running
   std::chrono::seconds since_last_drop() const;
   std::chrono::seconds busy_for() const;
   bool hangs() const { return busy_for() >= std::chrono::seconds(5); }
@@ -39,22 +38,22 @@ class LogSpool {
  public:
   static constexpr std::size_t kMostWaiting = 32 << 20;  // bytes
 
-  // It counts on from `earlier`, the tally of the server before.
+  // Continues the counts of `earlier`, the tally of the previous server.
   LogSpool(LogPlace place, LogTally& tally, const LogTally& earlier);
 
-  // Whole lines. If the queue is full, it waits for the write that is under way, until that is a quarter of a second
-  // old: a burst may outrun a sound disk, or a thread that is short of processor time.
+  // Takes whole lines. If the queue is full, it waits for the write that is under way, until that write is a quarter of
+  // a second old: a burst may outrun a healthy disk, or a thread that is short of CPU time.
   void add(std::string lines);
   // The work of the thread.
   [[noreturn]] void write_for_ever();
-  // Returns when all is written, or the disk has taken nothing for that long.
+  // Returns when everything is written, or the disk has accepted nothing for that long.
   void drain(std::chrono::seconds patience);
 
  private:
   void drop(std::uint64_t lines);
 
-  LogFileWriter files_;  // of the thread
-  std::mutex mutex_;     // of all below. It is never held while a file is touched
+  LogFileWriter files_;  // used only by the thread
+  std::mutex mutex_;     // guards everything below, and is never held during file I/O
   std::condition_variable changed_;
   std::deque<std::string> queue_;
   std::size_t queued_bytes_ = 0;

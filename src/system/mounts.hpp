@@ -7,7 +7,7 @@
 
 namespace matriarch::system {
 
-// Of a table like /etc/fstab. Each has a slash at its end.
+// The mount points in a file like /etc/fstab, each with a trailing slash.
 std::set<std::filesystem::path> mount_points(const std::string& table);
 
 }  // namespace matriarch::system

@@ -1,4 +1,5 @@
-// Requests to the kernel. Not by libmnl: the guardian is linked statically, and Debian has no archive of it.
+// Requests to the kernel. libmnl is not used, because the guardian is linked statically and Debian has no static
+// library of it.
 #pragma once
 
 #include <linux/netlink.h>

@@ -37,7 +37,7 @@ SystemResult<bool> send_state(std::string_view state, int flags) {
   if (path[0] == '@') address.sun_path[0] = '\0';  // the abstract namespace
 
   const Fd fd(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  if (!fd) return failed("make a socket for", path);
+  if (!fd) return failed("create a socket for", path);
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + length);
   const auto sent =
       ::sendto(fd.get(), state.data(), state.size(), MSG_NOSIGNAL | flags, reinterpret_cast<sockaddr*>(&address), size);

@@ -203,12 +203,12 @@ SystemResult<Child> spawn(const SpawnOptions& options) {
   for (const Redirection& each : plan.redirections) plan.first_free = std::max(plan.first_free, each.target + 1);
 
   int pipe[2] = {-1, -1};
-  if (::pipe2(pipe, O_CLOEXEC) != 0) return failed("make a pipe");
+  if (::pipe2(pipe, O_CLOEXEC) != 0) return failed("create a pipe");
   const Fd from_child(pipe[0]);
   Fd to_parent(pipe[1]);
   Fd report(::fcntl(to_parent.get(), F_DUPFD_CLOEXEC, plan.first_free));
   to_parent.reset();
-  if (!report) return failed("make a pipe");
+  if (!report) return failed("create a pipe");
   if (options.await_exec) plan.report = report.get();
 
   pid_t pid = -1;

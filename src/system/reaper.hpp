@@ -1,8 +1,8 @@
-// A process between us and a command, which none of the command's descendants can leave.
+// A process between us and a command, which none of the command's descendants can escape.
 //
-// A process group or a session is left by one call, as `timeout` and `setsid` do, and a process whose parent has ended
-// is no longer found below the command. A child subreaper adopts such orphans. When it has no child left, no descendant
-// of the command exists.
+// A process can leave its process group or session with one call, as `timeout` and `setsid` do, and a process whose
+// parent has ended is no longer found below the command. A child subreaper adopts such orphans. When it has no child
+// left, no descendant of the command exists.
 #pragma once
 
 #include <sys/types.h>
@@ -14,14 +14,14 @@
 
 namespace matriarch::system {
 
-// The reaper ends as the command has ended. After one of these signals it first waits for every descendant.
+// The reaper exits with the command's status. After one of these signals it first waits for every descendant.
 inline constexpr int kReaperTerminates = SIGTERM;  // it sends SIGTERM to all of them, once
 inline constexpr int kReaperKills = SIGUSR1;       // it sends SIGKILL until none is left
 
 class Reaper {
  public:
-  // To be made before the fork: afterwards nothing may allocate. With `is_strict` it also kills all descendants when
-  // the command fails, and when the process that made it has ended.
+  // Construct it before the fork, because nothing may allocate afterwards. With `is_strict` it also kills all
+  // descendants when the command fails, and when the process that made it has ended.
   explicit Reaper(bool is_strict) : is_strict_(is_strict) {}
 
   // Makes the calling process the reaper, and forks. Returns only in the new child, or with false and errno.

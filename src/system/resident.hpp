@@ -1,4 +1,4 @@
-// A page that the kernel has dropped comes back from the disk, behind everything else that waits there.
+// Keeps pages in memory. A page that the kernel has dropped must be read from the disk, behind all other pending I/O.
 #pragma once
 
 #include "system/error.hpp"

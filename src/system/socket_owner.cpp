@@ -59,7 +59,7 @@ Answer ask_by_netlink(const End& end, const End& other) {
   const auto answers = ask_kernel(SOCK_DIAG_BY_FAMILY, NLM_F_ACK, as_bytes(request), NETLINK_SOCK_DIAG);
   if (!answers || answers->empty()) return {.known = !answers && answers.error().code == ENOENT};
   const auto found = from_bytes<inet_diag_msg>(answers->front());
-  // Where no connection fits, the kernel answers with whoever listens there.
+  // If no connection matches, the kernel answers with the listening socket.
   if (found.id.idiag_dport != other.port) return {.known = true};
   return {.known = true, .owner = owner_if_held(found.idiag_uid, found.idiag_inode)};
 }

@@ -1,4 +1,4 @@
-// Whose the other end of a TCP connection within this machine is.
+// Which user owns the other end of a TCP connection within this machine.
 #pragma once
 
 #include <sys/socket.h>

@@ -13,7 +13,7 @@
 
 namespace matriarch::system {
 
-// `target` is an IP address. Empty: no route leads there. To connect a datagram socket sends nothing.
+// `target` is an IP address. Empty: there is no route to it. Connecting a datagram socket sends nothing.
 inline std::string source_address_towards(const std::string& target) {
   addrinfo hints{}, *found = nullptr;
   hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;

@@ -56,7 +56,7 @@ std::vector<Fd> take_fds(msghdr& header) {
 
 SystemResult<std::pair<Fd, Fd>> seqpacket_pair(bool nonblocking) {
   int fds[2] = {-1, -1};
-  if (::socketpair(AF_UNIX, socket_type(nonblocking), 0, fds) != 0) return failed("make a socket pair");
+  if (::socketpair(AF_UNIX, socket_type(nonblocking), 0, fds) != 0) return failed("create a socket pair");
   return std::pair(Fd(fds[0]), Fd(fds[1]));
 }
 
@@ -64,7 +64,7 @@ SystemResult<Fd> listen_seqpacket(const std::string& path, mode_t mode, bool non
   const auto address = address_of(path);
   if (!address) return std::unexpected(address.error());
   Fd fd(::socket(AF_UNIX, socket_type(nonblocking), 0));
-  if (!fd) return failed("make a socket for", path);
+  if (!fd) return failed("create a socket for", path);
   if (is_stale(*address)) ::unlink(path.c_str());
   // The permission is set on the socket before it has a name, so that there is no moment with a wider one.
   if (::fchmod(fd.get(), mode) != 0) return failed("set the mode of", path);
@@ -84,7 +84,7 @@ SystemResult<Fd> connect_seqpacket(const std::string& path, bool nonblocking) {
   const auto address = address_of(path);
   if (!address) return std::unexpected(address.error());
   Fd fd(::socket(AF_UNIX, socket_type(nonblocking), 0));
-  if (!fd) return failed("make a socket for", path);
+  if (!fd) return failed("create a socket for", path);
   if (::connect(fd.get(), generic(*address), sizeof *address) != 0) return failed("connect to", path);
   return fd;
 }

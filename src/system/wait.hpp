@@ -1,4 +1,4 @@
-// How blocking code waits for something of which no event tells:
+// How blocking code polls for something that no event announces:
 //
 //   for (Wait wait(10s, 100ms); wait.again();) {
 //     if (is_ready()) return;
@@ -30,7 +30,7 @@ class Wait {
   Wait(Duration limit, Duration pause, Tell tell = {}, Sleep sleep = {})
       : limit_(std::min(limit, kNoLimit)), pause_(pause), tell_(std::move(tell)), sleep_(std::move(sleep)) {}
 
-  // True at once for the first look. Later it pauses first, and is false once the limit has passed.
+  // True at once for the first check. Later calls pause first, and return false once the limit has passed.
   bool again() {
     if (!std::exchange(has_looked_, true)) return true;
     if (is_over()) return false;
@@ -40,7 +40,7 @@ class Wait {
   bool is_over() const { return Clock::now() - began_ >= limit_; }
   // There was progress: the limit counts from now.
   void renew() { began_ = Clock::now(); }
-  // A line for whoever watches. The same is not told twice in a row.
+  // Reports a line of progress. The same line is not reported twice in a row.
   void tell(const std::string& line) {
     if (tell_ && std::exchange(told_, line) != line) tell_(line);
   }

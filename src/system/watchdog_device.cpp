@@ -28,7 +28,7 @@ SystemResult<WatchdogDevice> WatchdogDevice::open(const std::string& path, Drive
 SystemResult<WatchdogDevice::Info> WatchdogDevice::info() const {
   if (driver_ == Driver::kTesting) return Info{.identity = "testing", .can_set_timeout = true, .has_magic_close = true};
   watchdog_info raw{};
-  if (::ioctl(fd_.get(), WDIOC_GETSUPPORT, &raw) != 0) return failed("read the abilities of", path_);
+  if (::ioctl(fd_.get(), WDIOC_GETSUPPORT, &raw) != 0) return failed("read the capabilities of", path_);
   const char* name = reinterpret_cast<const char*>(raw.identity);
   return Info{.identity = std::string(name, ::strnlen(name, sizeof raw.identity)),
               .can_set_timeout = (raw.options & WDIOF_SETTIMEOUT) != 0,
@@ -54,7 +54,7 @@ SystemResult<std::chrono::seconds> WatchdogDevice::timeout() const {
 }
 
 SystemResult<void> WatchdogDevice::keep_alive() {
-  if (::write(fd_.get(), &kAlive, 1) != 1) return failed("keep alive", path_);
+  if (::write(fd_.get(), &kAlive, 1) != 1) return failed("send a keep-alive to", path_);
   return {};
 }
 

@@ -72,18 +72,18 @@ std::unexpected<std::string> bad(std::string why) { return std::unexpected(std::
 
 // The bytes after the header, once the header fits them.
 std::expected<std::string_view, std::string> body_of(std::string_view bytes) {
-  if (bytes.size() < kHeaderBytes || bytes.substr(0, kMagic.size()) != kMagic) return bad("it is not a store snapshot");
+  if (bytes.size() < kHeaderBytes || bytes.substr(0, kMagic.size()) != kMagic) return bad("the data is not a store snapshot");
   Reader header(bytes.substr(kMagic.size(), kHeaderBytes - kMagic.size()));
   std::uint8_t format = 0;
   std::uint64_t length = 0;
   std::uint32_t sum = 0;
   header(format, length, sum);
   if (format != kSnapshotFormat) {
-    return bad(fmt::format("its format {} is not one this program reads ({})", format, kSnapshotFormat));
+    return bad(fmt::format("the snapshot has format {}, but this version reads format {}", format, kSnapshotFormat));
   }
   const auto body = bytes.substr(kHeaderBytes);
-  if (body.size() != length) return bad(fmt::format("it has {} bytes of content instead of {}", body.size(), length));
-  if (checksum(body) != sum) return bad("its checksum does not match: it is damaged");
+  if (body.size() != length) return bad(fmt::format("the snapshot has {} bytes of content instead of {}", body.size(), length));
+  if (checksum(body) != sum) return bad("the snapshot is damaged (checksum mismatch)");
   return body;
 }
 
@@ -118,9 +118,9 @@ std::expected<Machine, std::string> Machine::from_snapshot(std::string_view byte
   Content content;
   Reader reader(*body);
   reader(content);
-  if (reader.failed() || !reader.at_end()) return bad("its content is malformed");
+  if (reader.failed() || !reader.at_end()) return bad("the snapshot's content is malformed");
   if (content.feature_level > kFeatureLevel) {
-    return bad(fmt::format("it needs feature level {}, this program has {}", content.feature_level, kFeatureLevel));
+    return bad(fmt::format("the snapshot needs feature level {}, but this version supports only {}", content.feature_level, kFeatureLevel));
   }
   Machine machine(limits);
   machine.revision_ = content.revision;
@@ -133,7 +133,7 @@ std::expected<Machine, std::string> Machine::from_snapshot(std::string_view byte
   for (auto& kv : content.keys) {
     if (kv.lease != 0) {
       const auto lease = machine.leases_.find(kv.lease);
-      if (lease == machine.leases_.end()) return bad("a key names a lease that is not there");
+      if (lease == machine.leases_.end()) return bad("a key in the snapshot refers to a lease that does not exist");
       lease->second.keys.insert(kv.key);
     }
     machine.bytes_ += kv.key.size() + kv.value.size();
@@ -143,7 +143,7 @@ std::expected<Machine, std::string> Machine::from_snapshot(std::string_view byte
   for (auto& node : content.nodes) machine.nodes_.emplace(node.raft_id, std::move(node));
   for (auto& change : content.history) {
     for (const auto& event : change.events) {
-      if (!event.now) return bad("an event without a key");
+      if (!event.now) return bad("an event in the snapshot has no key");
     }
     machine.remember(std::move(change));
   }

@@ -76,8 +76,7 @@ asio::awaitable<Entrance::Done> Entrance::pass() {
     if (const auto* commit = std::get_if<Commit>(&step)) done = become_founder(commit->founding);
     // Were it to wait, it would take the other's place as soon as that is stopped for a moment.
     if (has_namesake_) {
-      co_return std::unexpected(fmt::format("Can't start; there is already a node named '{}' running, or one with the address {}. Give this node a name "
-                                           "and addresses of its own", settings_.name, settings_.raft_advertise));
+      co_return std::unexpected(fmt::format("Can't start; there is already a node named '{}' running, or one with the address {}. Give this node its own name and addresses", settings_.name, settings_.raft_advertise));
     }
     if (!done) complaints_.say("founding", obstacle_ = done.error());
     if (home_.identity().standing != Standing::kMember) co_await sleep(kPause);
@@ -131,7 +130,7 @@ asio::awaitable<Entrance::Done> Entrance::carry_out(Propose propose) {
     if (founder.raft_id == home_.identity().raft_id) continue;
     auto reply = co_await ask(founder.address, ask_promise);
     if (reply.verdict == Reply::Verdict::kDone) continue;
-    co_return std::unexpected(fmt::format("the node at {} does not promise to found cluster {:x}: {}", founder.address,
+    co_return std::unexpected(fmt::format("the node at {} did not agree to form cluster {:x}: {}", founder.address,
                                          founding.cluster_id, reply.reason));
   }
   if (auto founded = become_founder(founding); !founded) co_return founded;
@@ -158,7 +157,7 @@ Entrance::Done Entrance::become_founder(const Founding& founding) {
     settings.directory = directory;
     return raft::write_first_configuration(settings, members);
   });
-  if (entered) log_(LogLevel::kInfo, fmt::format("founded cluster {:x} with {} nodes", founding.cluster_id, members.size()));
+  if (entered) log_(LogLevel::kInfo, fmt::format("formed cluster {:x} with {} nodes", founding.cluster_id, members.size()));
   return entered;
 }
 
@@ -177,7 +176,7 @@ asio::awaitable<Entrance::Done> Entrance::carry_out(Join join) {
     has_namesake_ = Clock::now() - *namesake_since_ > kCertainlyGone + 2 * kAnswerTime;
   }
   if (reply.verdict != Reply::Verdict::kDone) {
-    co_return std::unexpected(fmt::format("waiting to be let into cluster {:x} by {}: {}", join.cluster_id, join.through, reply.reason));
+    co_return std::unexpected(fmt::format("waiting to join cluster {:x} through {}: {}", join.cluster_id, join.through, reply.reason));
   }
   auto entered = home_.enter_cluster(join.cluster_id, [](const std::string&) { return Done(); });
   if (entered) log_(LogLevel::kInfo, fmt::format("joined cluster {:x} through {}", join.cluster_id, join.through));
@@ -185,12 +184,12 @@ asio::awaitable<Entrance::Done> Entrance::carry_out(Join join) {
 }
 
 asio::awaitable<Reply> Entrance::ask(std::string address, Request request) {
-  if (calls_ == nullptr) co_return refused("nodes cannot talk to each other without embedded.secret or certificates");
+  if (calls_ == nullptr) co_return refused("nodes cannot connect to each other without embedded.secret or certificates");
   auto bytes = encode(request);
   auto answered = co_await calls_->call(address, 0, std::move(bytes), kAnswerTime);
   if (!answered) co_return refused(answered.error().what);
   auto reply = decode_reply(*answered);
-  if (!reply) co_return refused("its answer cannot be read: another version?");
+  if (!reply) co_return refused("its response could not be decoded; the nodes may run different versions");
   co_return std::move(*reply);
 }
 
@@ -211,7 +210,7 @@ Reply Entrance::answer(const AskCommit& asked) {
 // By hand ('matriarch store add'), for a node whose own list leads nowhere.
 Reply Entrance::answer(const AskEnter& asked) {
   if (home_.identity().standing != Standing::kFresh) {
-    return refused(fmt::format("it is {} of a cluster already", to_string(home_.identity().standing)));
+    return refused(fmt::format("the node already belongs to a cluster, or has agreed to form one (state: {})", to_string(home_.identity().standing)));
   }
   invited_through_ = asked.through;
   return {};

@@ -17,8 +17,7 @@ std::optional<Step> notice_two_clusters(const Situation& now) {
     if (!answer.condition || answer.condition->standing != Standing::kMember) continue;
     if (first == nullptr) first = &answer;
     if (answer.condition->cluster_id == first->condition->cluster_id) continue;
-    return Complain{fmt::format("{} belongs to cluster {:x} and {} to cluster {:x}: which one to join cannot be told. "
-                                "Name nodes of one cluster in embedded.peers.",
+    return Complain{fmt::format("cannot tell which cluster to join: {} belongs to cluster {:x}, and {} to cluster {:x}. List only nodes of one cluster in embedded.peers.",
                                 first->address, first->condition->cluster_id, answer.address,
                                 answer.condition->cluster_id)};
   }
@@ -32,8 +31,7 @@ std::optional<Step> meet_members(const Situation& now) {
     if (now.self.standing == Standing::kPromised) {
       if (founding && *founding == *now.self.founding) return Commit{*founding};
       return Complain{fmt::format(
-          "this node promised to found cluster {:x}, but {} is a member of cluster {:x}. If no other node belongs to the "
-          "former, remove this node's consensus directory and start again.",
+          "this node agreed to form cluster {:x}, but {} is a member of cluster {:x}. If no other node belongs to the first of these clusters, delete this node's consensus directory and start it again.",
           now.self.founding->cluster_id, address, condition->cluster_id)};
     }
     return Join{.through = address, .cluster_id = condition->cluster_id};
@@ -45,8 +43,7 @@ std::optional<Step> notice_other_lists(const Situation& now) {
   for (const auto& [address, condition] : now.answers) {
     if (!condition || condition->list == now.list) continue;
     return Complain{fmt::format(
-        "the lists of nodes differ, so no cluster is formed: embedded.peers of this node and its own address make [{}], "
-        "those of {} make [{}]. Make them equal on all nodes, or name a node that already belongs to a cluster.",
+        "cannot form a cluster, because the nodes' lists of peers differ: embedded.peers and its own address give [{}] on this node, but on {} they give [{}]. Make the lists equal on all nodes, or list a node that already belongs to a cluster.",
         fmt::join(now.list, ", "), address, fmt::join(condition->list, ", "))};
   }
   return std::nullopt;
@@ -84,8 +81,7 @@ std::optional<Step> notice_doubles(const Situation& now) {
     }
     if (std::find(ids.begin(), ids.end(), condition->raft_id) != ids.end()) {
       return Complain{fmt::format(
-          "the node at {} has the same id as another: its consensus directory is a copy, or two addresses of the list "
-          "lead to one node. Remove the copy, or name each node once.",
+          "the node at {} has the same id as another node: either its consensus directory is a copy, or two addresses in embedded.peers belong to the same node. Delete the copy, or list each node once.",
           address)};
     }
     names.push_back(condition->name);
@@ -103,19 +99,17 @@ Step found_or_wait(const Situation& now) {
     for (const auto& [address, condition] : now.answers) {
       if (address == founding.founders.front().address && condition->raft_id != founding.founders.front().raft_id) {
         return Complain{fmt::format(
-            "this node promised to found a cluster with a node at {} whose consensus directory has been lost since. "
-            "Nothing was written to that cluster: remove this node's consensus directory too and start again.",
+            "this node agreed to form a cluster with the node at {}, whose consensus directory has since been lost. Nothing was written to that cluster: delete this node's consensus directory too, and start it again.",
             address)};
       }
     }
-    return KeepAsking{"waiting for the node that proposed the cluster to commit it"};
+    return KeepAsking{"waiting for the node that proposed the new cluster to confirm it"};
   }
-  if (now.list.front() != now.address) return KeepAsking{fmt::format("waiting for {} to propose the cluster", now.list.front())};
+  if (now.list.front() != now.address) return KeepAsking{fmt::format("waiting for {} to propose the new cluster", now.list.front())};
   for (const auto& [address, condition] : now.answers) {
     if (condition->standing == Standing::kPromised) {
       return Complain{fmt::format(
-          "the node at {} promised to found another cluster. If that cluster was never used, remove the consensus "
-          "directory of {} and start again.",
+          "the node at {} has agreed to form another cluster. If that cluster was never used, delete the consensus directory of {} and start that node again.",
           address, address)};
     }
   }
@@ -149,8 +143,7 @@ Step next_step(const Situation& now) {
       return Propose{now.self.founding ? *now.self.founding : make_founding(now)};
     }
     return Complain{
-        "embedded.peers names no other node. A cluster of one is formed only over an empty data directory of PostgreSQL "
-        "or with --form-new-cluster; to join a cluster name one of its nodes in embedded.peers."};
+        "embedded.peers names no other node. A single-node cluster is formed only if PostgreSQL's data directory is empty, or with --form-new-cluster. To join a cluster, list one of its nodes in embedded.peers."};
   }
   if (auto torn = notice_two_clusters(now)) return *torn;
   if (auto met = meet_members(now)) return *met;
@@ -158,13 +151,12 @@ Step next_step(const Situation& now) {
   if (auto doubled = notice_doubles(now)) return *doubled;
   if (auto differing = notice_other_lists(now)) return *differing;
   if (const auto silent = silent_ones(now); !silent.empty()) {
-    return KeepAsking{fmt::format("waiting for {} to form the cluster: all nodes of the list must be there once",
+    return KeepAsking{fmt::format("waiting for {}: all nodes in embedded.peers must be reachable to form the cluster",
                                   fmt::join(silent, ", "))};
   }
   if (now.list.size() == 2 && !now.two_voters_allowed) {
     return Complain{
-        "two nodes cannot outvote a failure of either: add a third (a witness is enough), or allow it with "
-        "embedded.two_voters_without_witness, knowing that the loss of any one stops the cluster."};
+        "a store of two nodes loses its quorum when either node fails: add a third node (a witness is enough), or set embedded.two_voters_without_witness to accept that the loss of either node stops the cluster."};
   }
   return found_or_wait(now);
 }
@@ -174,21 +166,21 @@ std::expected<void, std::string> may_promise(const Identity& self, const std::ve
   const auto refuse = [](std::string why) { return std::unexpected(std::move(why)); };
   if (self.standing == Standing::kMember) {
     if (self.founding == founding) return {};
-    return refuse("I belong to a cluster already");
+    return refuse("it already belongs to a cluster");
   }
-  if (self.standing == Standing::kPromised && *self.founding != founding) return refuse("I promised to found another cluster");
-  if (founding.list_hash != hash_of(own_list)) return refuse("my list of nodes is another one");
+  if (self.standing == Standing::kPromised && *self.founding != founding) return refuse("it has agreed to form another cluster");
+  if (founding.list_hash != hash_of(own_list)) return refuse("its list of peers is different");
   const auto me = std::find_if(founding.founders.begin(), founding.founders.end(),
                                [&](const Founder& founder) { return founder.raft_id == self.raft_id; });
-  if (me == founding.founders.end()) return refuse("my id is not among the founders");
-  if (founding.founders.size() != own_list.size()) return refuse("the founders are not my list");
+  if (me == founding.founders.end()) return refuse("its id is not among the proposed members");
+  if (founding.founders.size() != own_list.size()) return refuse("the proposed members do not match its list of peers");
   return {};
 }
 
 std::expected<void, std::string> may_commit(const Identity& self, const Founding& founding) {
   if (self.standing == Standing::kMember && self.founding == founding) return {};
   if (self.standing == Standing::kPromised && *self.founding == founding) return {};
-  return std::unexpected(std::string("I have not promised to found that cluster"));
+  return std::unexpected(std::string("it has not agreed to form that cluster"));
 }
 
 }  // namespace matriarch::consensus::membership

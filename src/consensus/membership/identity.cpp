@@ -66,8 +66,7 @@ Standing standing_of(std::string_view text) {
 
 std::string what_to_do(const std::string& directory) {
   return fmt::format(
-      " If other members of the cluster are alive, remove this one ('matriarch store remove'), move {} away and start "
-      "again: it will join as a new member. Nothing was changed.",
+      " If other members of the cluster are running, remove this member ('matriarch store remove'), move {} away and start the node again: it will join as a new member. Nothing was changed.",
       directory);
 }
 
@@ -109,7 +108,7 @@ std::expected<Identity, std::string> decode_identity(std::string_view text) {
   try {
     const auto value = json::parse(text);
     const auto& object = value.as_object();
-    if (object.at("format").as_int64() != kFormat) return unexpected(std::string("its format is of another version"));
+    if (object.at("format").as_int64() != kFormat) return unexpected(std::string("it has the format of another version"));
     Identity identity{.raft_id = parse_hex(object.at("raft_id")),
                       .standing = standing_of(object.at("standing").as_string()),
                       .cluster_id = parse_hex(object.at("cluster_id"))};
@@ -117,7 +116,7 @@ std::expected<Identity, std::string> decode_identity(std::string_view text) {
     if (const auto* founding = object.if_contains("founding")) identity.founding = founding_of(founding->as_object());
     const bool consistent = identity.raft_id != 0 && (identity.standing == Standing::kMember) == (identity.cluster_id != 0) &&
                             (identity.standing != Standing::kPromised || identity.founding);
-    if (!consistent) return unexpected(std::string("it contradicts itself"));
+    if (!consistent) return unexpected(std::string("its fields are inconsistent"));
     return identity;
   } catch (const std::exception& error) {
     return unexpected(std::string(error.what()));
@@ -141,18 +140,17 @@ bool waits_for_room(const std::string& directory) {
 std::expected<Home, std::string> Home::open(std::string directory) {
   // Not what is missing above it: that may be a volume that is not mounted, and an empty store founds a cluster.
   if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) {
-    return unexpected(fmt::format("cannot make the consensus directory {}: {}{}", directory, std::strerror(errno),
-                                  errno == ENOENT ? " above it. Mount the volume that it lies on, or make the directory for a new node" : ""));
+    return unexpected(fmt::format("could not create the consensus directory {}: {}{}", directory, std::strerror(errno),
+                                  errno == ENOENT ? ". Its parent directory is missing: mount the volume that holds it or, for a new node, create the parent directory" : ""));
   }
   const auto lock_path = directory + "/lock";
   system::Fd lock(::open(lock_path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!lock) return unexpected(fmt::format("cannot open {}: {}", lock_path, std::strerror(errno)));
   if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
-    return unexpected(fmt::format("the consensus directory {} is in use by another process (it holds {}): stop that first", directory, lock_path));
+    return unexpected(fmt::format("the consensus directory {} is in use by another process, which has locked {}: stop that process first", directory, lock_path));
   }
   if (const auto room = system::free_space(directory); room && *room < kLeastFreeBytes) {
-    return unexpected(fmt::format("the disk of the consensus directory {} has only {} MiB left and {} are needed: make room. "
-                                  "Nothing was changed.",
+    return unexpected(fmt::format("the disk of the consensus directory {} has only {} MiB left, but {} MiB are needed: free disk space. Nothing was changed.",
                                   directory, *room >> 20, kLeastFreeBytes >> 20));
   }
   Home home(std::move(directory), std::move(lock));
@@ -166,15 +164,14 @@ std::expected<Home, std::string> Home::open(std::string directory) {
     home.identity_ = std::move(*identity);
     if (home.identity_.standing == Standing::kMember && !has_mark(home.raft_directory(), home.identity_.cluster_id) &&
         !has_mark(home.raft_directory(), home.identity_.recovered_from)) {
-      return unexpected(fmt::format("{} says that this node is a member of cluster {}, but the log of that cluster is not "
-                                    "in {}.{}",
+      return unexpected(fmt::format("{} says that this node is a member of cluster {}, but that cluster's Raft log is not in {}.{}",
                                     path, hex(home.identity_.cluster_id), home.raft_directory(), what_to_do(home.directory_)));
     }
     return home;
   }
   if (text.error().code != ENOENT) return unexpected(text.error().message());
   if (!is_empty_or_absent(home.raft_directory())) {
-    return unexpected(fmt::format("{} is missing, but {} holds a log: whose it is cannot be told.{}", path,
+    return unexpected(fmt::format("{} is missing, so the Raft log in {} cannot be identified.{}", path,
                                   home.raft_directory(), what_to_do(home.directory_)));
   }
   if (auto saved = home.save({.raft_id = random_id()}); !saved) return unexpected(saved.error());
@@ -205,7 +202,7 @@ Done Home::enter_cluster(std::uint64_t cluster_id, const Fill& fill) {
     if (auto removed = system::remove_tree(path); !removed) return unexpected(removed.error().message());
   }
   if (::mkdir(making.c_str(), 0700) != 0) {
-    return unexpected(fmt::format("cannot make {}: {}", making, std::strerror(errno)));
+    return unexpected(fmt::format("cannot create {}: {}", making, std::strerror(errno)));
   }
   if (auto filled = fill(making); !filled) return filled;
   if (auto marked = system::write_atomically(mark_of(making), hex(cluster_id) + "\n"); !marked) {

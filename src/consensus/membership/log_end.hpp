@@ -1,4 +1,4 @@
-// How far a member's log goes, and what others remember of it.
+// How far a member's log goes, and what other members remember of it.
 #pragma once
 
 #include <compare>
@@ -8,8 +8,8 @@
 
 namespace matriarch::consensus::membership {
 
-// The last entry on a member's disk: its term, and its place. What a leader has found equal to its own log is only ever
-// cut for the sake of entries of a later term, so whoever comes back with less has lost something.
+// The term and index of the last entry on a member's disk. Entries that a leader has found equal to its own are only
+// ever replaced by entries of a later term, so a member that returns with less has lost entries.
 struct LogEnd {
   std::uint64_t term = 0;
   std::uint64_t index = 0;

@@ -125,19 +125,18 @@ std::optional<Assign> next_assignment(const std::vector<Seen>& members, const Pl
 std::expected<void, std::string> may_remove(const std::vector<Seen>& members, std::uint64_t id) {
   const auto found =
       std::find_if(members.begin(), members.end(), [&](const Seen& seen) { return seen.member.id == id; });
-  if (found == members.end()) return std::unexpected(std::string("no such member"));
-  if (members.size() == 1) return std::unexpected(std::string("it is the last member"));
+  if (found == members.end()) return std::unexpected(std::string("no such member in the store"));
+  if (members.size() == 1) return std::unexpected(std::string("cannot remove the last member of the store"));
   if (!votes(*found) || may_lose_vote(members, *found)) return {};
   if (voters(members) == 1) {
-    return std::unexpected(std::string("it is the only voter: the cluster would stop. Add another voter first"));
+    return std::unexpected(std::string("cannot remove the only voter, because the cluster would stop. Add another voter first"));
   }
   std::vector<std::string> silent;
   for (const auto& seen : members) {
     if (votes(seen) && !seen.is_alive && seen.member.id != id) silent.push_back(seen.member.address);
   }
   return std::unexpected(fmt::format(
-      "of the {} voters that would remain only {} are alive, which is no majority: the cluster would stop. {} does not "
-      "answer: bring it back first, or add another voter.",
+      "removing this member would stop the cluster: of the {} remaining voters only {} would be running, which is not a quorum. First restore the unreachable voters ({}), or add another voter.",
       voters(members) - 1, living_voters(members) - (found->is_alive ? 1 : 0), fmt::join(silent, ", ")));
 }
 

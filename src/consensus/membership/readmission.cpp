@@ -16,14 +16,14 @@ namespace {
 
 constexpr auto kTestimonyTime = 1s;
 constexpr auto kPatienceWithTheRest = 200ms;  // once a majority has answered; an election waits meanwhile
-constexpr auto kLeaveTime = 10s;              // a change of members, which waits for another one
+constexpr auto kLeaveTime = 10s;              // a membership change, which may wait for another one
 constexpr auto kCatchUpTime = 5s;
 constexpr auto kBetweenRounds = 100ms;
 constexpr auto kBetweenLaterRounds = 1s;
 
 std::string told(const LogEnd& own, const LogEnd& known) {
-  if (known == kReplaced) return "its node has joined again since, as another member";
-  return fmt::format("its log ends at entry {} of term {}, but this node had confirmed up to entry {} of term {}",
+  if (known == kReplaced) return "this node has since rejoined as another member";
+  return fmt::format("its log ends at entry {} of term {}, but this node had acknowledged up to entry {} of term {}",
                      own.index, own.term, known.index, known.term);
 }
 
@@ -66,10 +66,10 @@ Admission judge_return(const std::vector<raft::Member>& members, std::uint64_t o
   if (farthest(said) > own_log) return is_complete ? Admission::kGoneBack : Admission::kNotYet;
   if (is_led(said)) return Admission::kGranted;
   // A leader that we cannot reach may count on entries that were lost here, so we wait: it can do without this member.
-  // Only voters are believed about it. They soon notice when a leader has ended, while a member without a vote names it
-  // until another leads.
+  // Only voters' reports of a leader are believed. Voters soon notice when a leader is gone, while a non-voter keeps
+  // naming it until another leader is elected.
   if (somebody_sees_a_leader && (!all_asked || !members.empty())) return Admission::kNotYet;
-  // A member whose log names nobody yet was just let in, perhaps by a node that is not among its peers.
+  // A member whose log names no members yet has just been added, perhaps by a node that is not among its peers.
   const bool has_heard_enough = members.empty() ? all_asked : are_a_majority(members, own_id, said);
   return has_heard_enough ? Admission::kGranted : Admission::kNotYet;
 }
@@ -94,8 +94,8 @@ LogEnd Readmission::own_log() const {
 void Readmission::note_that_it_went_back(const LogEnd& known) {
   promise_ = known;
   obstacle_ = fmt::format(
-      "the consensus directory {} is from the past ({}). Was it restored from a copy or a snapshot? Its node joins "
-      "again as a new member",
+      "the consensus directory {} is outdated ({}), and may have been restored from a copy or snapshot. This node will "
+      "rejoin as a new member",
       settings_.data_dir, told(own_log(), known));
   log_(LogLevel::kError, obstacle_);
 }
@@ -116,7 +116,8 @@ asio::awaitable<Readmission::Outcome> Readmission::pass() {
     if (has_gone_back() && is_led(round->said)) {
       const bool left = co_await leave(round->said);
       if (left) co_return Outcome::kNewMember;
-      // The leader lives on this member's word without sending it what it lacks: it must be elected anew.
+      // The leader relies on this member's old acknowledgements, and does not send it the entries that it lacks. Only a
+      // new election corrects that.
       if (takes_part) co_return Outcome::kStartAgain;
     } else if (has_gone_back() && promise_ != kReplaced && are_a_majority(replica_.members(), own_id_, round->said)) {
       takes_part = true;
@@ -127,8 +128,8 @@ asio::awaitable<Readmission::Outcome> Readmission::pass() {
   }
 }
 
-// This member was admitted by nodes that saw no leader. But a leader may have been cut off only for a moment, and lead
-// on in the same term. So it keeps asking until one answers.
+// This member was admitted by nodes that saw no leader. But a leader may have been cut off only for a moment, and
+// continue in the same term. So the member keeps asking until a leader answers.
 asio::awaitable<Readmission::Outcome> Readmission::hear_a_leader() {
   while (!replica_.leads()) {
     const auto next = Clock::now() + kBetweenLaterRounds;
@@ -137,29 +138,30 @@ asio::awaitable<Readmission::Outcome> Readmission::hear_a_leader() {
     const auto admission = co_await hold_round(round);
     if (!is_led(round->said)) continue;
     if (admission != Admission::kGoneBack) break;
-    log_(LogLevel::kWarning, "a leader knows this member better: " + told(own_log(), farthest(round->said)));
+    log_(LogLevel::kWarning, "the Raft leader reports that this node's consensus directory is outdated: " +
+                                 told(own_log(), farthest(round->said)));
     co_return Outcome::kStartAgain;
   }
   co_return Outcome::kMember;
 }
 
-// Nobody leads, for want of this member's vote. A new leader finds out how far each log goes, so that this one is made
-// whole again.
+// There is no leader, because this member's vote is missing. A new leader finds out how far each log goes, and so sends
+// this member the entries that it lacks.
 asio::awaitable<bool> Readmission::catch_up() {
   complaints_.say("catching up",
-                  "nobody leads who could take this node's former self out: it votes for who has all that it had "
-                  "confirmed, and catches up");
+                  "there is no Raft leader that could remove this node's outdated membership: this node will vote only "
+                  "for a member that has all the entries it had acknowledged, and then catch up");
   replica_.bind(promise_.term, promise_.index);
   take_part_();
   const auto deadline = Clock::now() + kCatchUpTime;
   while (own_log() < promise_ && Clock::now() < deadline) co_await heard_.wait_until(Clock::now() + kBetweenRounds);
   if (own_log() < promise_) co_return false;
   obstacle_.clear();
-  log_(LogLevel::kInfo, "the consensus directory has caught up: this is a member as before");
+  log_(LogLevel::kInfo, "the consensus directory has caught up, and this node is a full member again");
   co_return true;
 }
 
-// Asks everybody at once and stops listening as soon as it is settled.
+// Asks all nodes concurrently, and stops waiting as soon as the outcome is decided.
 asio::awaitable<Admission> Readmission::hold_round(std::shared_ptr<Round> round) {
   round->asked.insert(settings_.raft_advertise);
   const auto begin = [&](const std::string& address, std::uint64_t id, std::set<std::string>& asked) {
@@ -215,8 +217,8 @@ asio::awaitable<bool> Readmission::leave(std::vector<Testimony> said) {
   auto answered = co_await calls_->call(leader->address, leader->raft_id, std::move(bytes), kLeaveTime);
   const auto reply = answered ? decode_reply(*answered) : std::nullopt;
   if (reply && reply->verdict == Reply::Verdict::kDone) co_return true;
-  complaints_.say("leaving", fmt::format("this node's former self cannot be taken out of the cluster yet: {}",
-                                         reply ? reply->reason : "no answer"));
+  complaints_.say("leaving", fmt::format("this node's outdated membership cannot be removed from the cluster yet: {}",
+                                         reply ? reply->reason : "no response"));
   co_return false;
 }
 

@@ -1,10 +1,10 @@
-// A member that was away is asked how far its log goes before it takes part in Raft again.
+// Before a returning member takes part in Raft again, it asks the other members how far its log is known to go.
 //
 // A consensus directory that was restored from a copy (a snapshot of the machine, a backup) has forgotten entries that
-// it had acknowledged. Its vote may then elect a leader that lacks what was committed, and libraft's leader waits for
-// ever for entries it believes to be there. Such a directory is of no use: its node joins again as a new member. Where
-// the others are no majority without it, it is bound by what it had acknowledged (raft::Replica::bind) and catches up
-// under the leader that it helps to elect.
+// it had acknowledged. Its vote may then elect a leader that lacks committed entries, and libraft's leader waits
+// forever for entries that it believes to be there. Such a directory is useless, so its node joins again as a new
+// member. If the other members are not a majority without it, it is bound by what it had acknowledged
+// (raft::Replica::bind), and catches up under the leader that it helps to elect.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -39,20 +39,20 @@ struct Testimony {
 
 enum class Admission { kNotYet, kGranted, kGoneBack };
 
-// Pure. `members` as the asker's log has them; `all_asked`: nobody else will answer in this round.
+// Pure. `members`: as the asker's log has them. `all_asked`: no more answers will arrive in this round.
 Admission judge_return(const std::vector<raft::Member>& members, std::uint64_t own_id, const LogEnd& own_log,
                        const std::vector<Testimony>& said, bool all_asked);
 
 class Readmission {
  public:
-  // `take_part`: from now on Raft's messages may pass.
+  // `take_part` is called when Raft's messages may pass.
   Readmission(boost::asio::any_io_executor executor, const MemberSettings& settings, std::uint64_t own_id,
               raft::Replica& replica, raft::Calls* calls, std::function<void()> take_part, Log log);
 
   enum class Outcome {
-    kMember,      // like any other
-    kNewMember,   // it is none any more, and must join anew
-    kStartAgain,  // its connections must end
+    kMember,      // an ordinary member again
+    kNewMember,   // no longer a member: it must join again
+    kStartAgain,  // its connections must be closed
   };
   // Asks the others, round after round, until it is decided what becomes of this member.
   boost::asio::awaitable<Outcome> pass();
@@ -83,7 +83,7 @@ class Readmission {
   Log log_;
   Complaints complaints_;
   Bell heard_;
-  LogEnd promise_ = {};  // how far the log went that this member had acknowledged
+  LogEnd promise_ = {};  // how far this member had acknowledged the log
   std::string obstacle_;
 };
 

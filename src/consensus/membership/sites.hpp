@@ -1,5 +1,4 @@
-// Where each member of the store is. An ordinary key says it; a witness has no
-// member key that could.
+// The site of each member of the store. It is kept in an ordinary key, because a witness has no member key.
 #pragma once
 
 #include "consensus/machine/machine.hpp"
@@ -11,7 +10,7 @@ inline std::string site_key(const std::string& member) {
   return "matriarch/sites/" + member;
 }
 
-// Empty: it names none.
+// Empty if the member has no site.
 inline std::string site_of(const machine::Machine& machine, std::uint64_t raft_id) {
   const auto node = machine.nodes().find(raft_id);
   const auto key = node == machine.nodes().end() ? nullptr : machine.find(site_key(node->second.name));

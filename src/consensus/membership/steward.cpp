@@ -33,11 +33,11 @@ Reply verdict(Reply::Verdict what, std::string reason = {}) { return {.verdict =
 
 const char* words(ChangeError error) {
   switch (error) {
-    case ChangeError::kNotLeader: return "this node does not lead any more";
+    case ChangeError::kNotLeader: return "the node is no longer the Raft leader";
     case ChangeError::kLost: return "leadership was lost, or the member did not catch up";
-    case ChangeError::kBusy: return "another change is under way";
-    case ChangeError::kRefused: return "Raft refused it";
-    case ChangeError::kNoSpace: return "a majority has no disk space left";
+    case ChangeError::kBusy: return "another membership change is in progress";
+    case ChangeError::kRefused: return "Raft refused the change";
+    case ChangeError::kNoSpace: return "a majority of the voters has no disk space left";
   }
   return "?";
 }
@@ -178,7 +178,7 @@ asio::awaitable<void> Steward::take(Assign step) {
     log_(LogLevel::kInfo, what);
     bell_.ring();
   } else {
-    complaints_.say(what, fmt::format("{}: not yet ({})", what, words(changed.error())), LogLevel::kInfo);
+    complaints_.say(what, fmt::format("{}: postponed ({})", what, words(changed.error())), LogLevel::kInfo);
   }
 }
 
@@ -191,7 +191,7 @@ asio::awaitable<void> Steward::look_at(std::uint64_t id, std::string address) {
   } else {
     heard_.erase(id);  // it is there, but neither votes nor acknowledges
     troubles_[id] = reply->reason;
-    complaints_.say(fmt::format("{:x}", id), fmt::format("member {:x} takes no part: {}", id, reply->reason));
+    complaints_.say(fmt::format("{:x}", id), fmt::format("member {:x} is not participating in Raft: {}", id, reply->reason));
   }
 }
 
@@ -253,8 +253,7 @@ asio::awaitable<Reply> Steward::answer(AskJoin asked) {
       const auto previous = *before;
       if (!is_silent_for(previous.id, kCertainlyGone)) {
         co_return verdict(Reply::Verdict::kRefused,
-                          fmt::format("{} (id {:x} at {}) has the name or address of this node; if it is "
-                                      "this node's past it will be taken out in a moment, otherwise give this node its own",
+                          fmt::format("{} (id {:x} at {}) has the same name or address as this node. If that is this node's former membership, it will be removed shortly; otherwise give this node its own name and address",
                                       heard_.contains(previous.id) ? kNamesakeAnswers : "a member", previous.id, previous.address));
       }
       auto taken_out = co_await take_out(previous.id);
@@ -266,7 +265,7 @@ asio::awaitable<Reply> Steward::answer(AskJoin asked) {
     const auto added = co_await change(begin);
     if (!added) co_return reply_for(added.error());
     heard_[node.raft_id] = Clock::now();
-    log_(LogLevel::kInfo, fmt::format("let node {} at {} (id {:x}) into the cluster", node.name, node.raft_address, node.raft_id));
+    log_(LogLevel::kInfo, fmt::format("added node {} at {} (id {:x}) to the cluster", node.name, node.raft_address, node.raft_id));
   }
   machine::Command command{.body = machine::SetNode{std::move(node)}};
   auto noted = co_await proposer_.propose(std::move(command), Clock::now() + kProposeTime);
@@ -290,7 +289,7 @@ asio::awaitable<Reply> Steward::answer(AskRemove asked) {
   const auto begin = [&](raft::Replica::Changed done) { replica_.transfer(0, std::move(done)); };
   (void)co_await change(begin);
   next_transfer_ = Clock::now() + kTransferPause;
-  co_return verdict(Reply::Verdict::kTryLater, "handing over leadership first");
+  co_return verdict(Reply::Verdict::kTryLater, "the member is transferring the Raft leadership first");
 }
 
 asio::awaitable<Reply> Steward::take_out(std::uint64_t id) {
@@ -299,7 +298,7 @@ asio::awaitable<Reply> Steward::take_out(std::uint64_t id) {
   const auto begin = [&](raft::Replica::Changed done) { replica_.remove(id, std::move(done)); };
   const auto removed = co_await change(begin);
   if (!removed) co_return reply_for(removed.error());
-  log_(LogLevel::kInfo, fmt::format("member {:x} was taken out of the cluster", id));
+  log_(LogLevel::kInfo, fmt::format("member {:x} was removed from the cluster", id));
   heard_.erase(id);
   machine::Command command{.body = machine::RemoveNode{.raft_id = id}};
   (void)co_await proposer_.propose(std::move(command), Clock::now() + kProposeTime);
@@ -330,15 +329,15 @@ asio::awaitable<void> Steward::follow_the_lease() {
     co_return;
   }
   const auto stays = [&](std::string_view why) {
-    complaints_.say("leadership", fmt::format("Raft leadership stays here for now, although {} holds {}: {}", holder->value, settings_.leader_key, why), LogLevel::kInfo);
+    complaints_.say("leadership", fmt::format("not yet transferring the Raft leadership to {}, which holds {}: {}", holder->value, settings_.leader_key, why), LogLevel::kInfo);
   };
   // Nobody's lease is renewed during an election.
-  if (!replica_.may_elect_quickly(target->member.id)) co_return stays("its disk or this node's has been slow lately");
+  if (!replica_.may_elect_quickly(target->member.id)) co_return stays("its disk or this node's disk has been slow recently");
   next_transfer_ = Clock::now() + kTransferPause;
   const auto id = target->member.id;
   const auto begin = [&](raft::Replica::Changed done) { replica_.transfer(id, std::move(done)); };
   const auto moved = co_await change(begin);
-  if (moved) log_(LogLevel::kInfo, fmt::format("Raft leadership went to {}, which holds {}", holder->value, settings_.leader_key));
+  if (moved) log_(LogLevel::kInfo, fmt::format("transferred the Raft leadership to {}, which holds {}", holder->value, settings_.leader_key));
   else stays(words(moved.error()));
 }
 

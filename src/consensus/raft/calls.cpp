@@ -155,7 +155,7 @@ struct Calls::Impl : std::enable_shared_from_this<Impl> {
   static asio::awaitable<std::expected<std::string, CallError>> wait(std::shared_ptr<Awaited> awaited, Moment deadline) {
     auto result = co_await awaited->wait_until(deadline);
     if (result) co_return std::move(*result);
-    co_return std::unexpected(CallError{"no answer in time", true});
+    co_return std::unexpected(CallError{"timed out waiting for a response", true});
   }
 
   static asio::awaitable<std::expected<std::string, CallError>> call(std::shared_ptr<Impl> self, std::string address,
@@ -177,7 +177,7 @@ struct Calls::Impl : std::enable_shared_from_this<Impl> {
     if (wanted_id != 0 && channel->peer_id != wanted_id) {
       // Another node took the address: find out anew next time. Calls for whoever is there may share a new channel.
       if (!is_new) channel->outbox->close();
-      co_return std::unexpected(CallError{"another node is at " + address});
+      co_return std::unexpected(CallError{"a different node is now at " + address});
     }
     const auto id = channel->next_id++;
     auto pending = std::make_shared<Awaited>(self->executor);

@@ -54,9 +54,9 @@ bridge_options bridge_options_of(const ReplicaSettings& settings) {
 
 std::string cannot_use(const ReplicaSettings& settings, std::string_view error) {
   return fmt::format(
-      "the consensus directory {} cannot be used: {}. Nothing was changed. If the disk is full make room; if a file is "
-      "damaged and other members are alive, remove this member ('matriarch store remove'), move the directory away and "
-      "start again, it will copy everything from them.",
+      "the consensus directory {} cannot be used: {}. Nothing was changed. If the disk is full, free disk space. If a "
+      "file is damaged and other members are running, remove this member ('matriarch store remove'), move the "
+      "directory away and start the node again: it will copy the state from the other members.",
       settings.directory, error);
 }
 

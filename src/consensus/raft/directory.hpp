@@ -1,5 +1,5 @@
-// The directory of Raft's own files: what it is opened with, and the configurations that are written into it from
-// outside.
+// The directory of Raft's own files: the options that it is opened with, and the configurations that are written into
+// it from outside.
 #pragma once
 
 #include <expected>
@@ -14,13 +14,13 @@ namespace matriarch::consensus::raft {
 
 bridge_options bridge_options_of(const ReplicaSettings& settings);  // points into `settings`
 
-// libraft's own words name the file; this adds what an operator can do.
+// libraft's error names the file; this adds what an operator can do.
 std::string cannot_use(const ReplicaSettings& settings, std::string_view error);
 
-// Into a directory that was never used.
+// Writes into a directory that was never used.
 std::expected<void, std::string> write_first_configuration(const ReplicaSettings& settings,
                                                            const std::vector<Member>& members);
-// Onto the log of a directory that no program uses (the quorum was lost).
+// Appends to the log of a directory that no process is using, after the quorum was lost.
 std::expected<void, std::string> force_configuration(const ReplicaSettings& settings,
                                                      const std::vector<Member>& members);
 

@@ -1,4 +1,5 @@
-// How long the members' disks take to keep what is appended to the log. Each member knows its own, the leader all.
+// How long the members' disks take to persist what is appended to the log. Each member knows its own times, and the
+// leader knows those of all members.
 #pragma once
 
 #include <chrono>
@@ -20,7 +21,7 @@ class DiskTimes {
   std::optional<Duration> watch(std::uint64_t last_index, std::uint64_t stored_index, Duration now);
 
   struct Summary {
-    std::size_t writes = 0;  // that it is made of
+    std::size_t writes = 0;  // the number of samples
     Duration median{}, p99{}, longest{};
   };
   Summary summary() const;
@@ -40,7 +41,7 @@ class Disks {
  public:
   using Duration = DiskTimes::Duration;
 
-  // At every look at Raft; see DiskTimes::watch.
+  // Call it whenever Raft's state is read; see DiskTimes::watch.
   std::optional<Duration> watch_own(std::uint64_t last_index, std::uint64_t stored_index, Duration now) {
     return own_.watch(last_index, stored_index, now);
   }
@@ -50,8 +51,8 @@ class Disks {
   void forget_others() { others_.clear(); }
 
   const DiskTimes& own() const { return own_; }
-  // Whether this member and that one have kept everything within `limit` for a while. An election between them is a
-  // handful of writes, one after the other, and while a member writes its vote it answers nobody.
+  // Whether this member and member `id` have persisted every write within `limit` for a while. An election between them
+  // takes a handful of consecutive writes, and while a member writes its vote it answers no requests.
   bool have_been_quick(std::uint64_t id, Duration limit, Duration now) const;
 
  private:

@@ -45,17 +45,17 @@ std::optional<T> decode_any(std::string_view bytes) {
 
 std::optional<std::string> reason_to_refuse(const Hello& hello, const Self& self) {
   if (hello.caller.raft_id == self.raft_id) {
-    return "it has my own id: its data directory is a copy of mine, or its peers name itself";
+    return "both nodes have the same id: one consensus directory is a copy of the other, or embedded.peers lists the node itself under another address";
   }
   if (hello.wanted_id != 0 && hello.wanted_id != self.raft_id) {
-    return fmt::format("it looks for node {:x}, and here is node {:x}", hello.wanted_id, self.raft_id);
+    return fmt::format("the connection was meant for node {:x}, but reached node {:x}", hello.wanted_id, self.raft_id);
   }
   const bool both_belong = hello.caller.cluster_id != 0 && self.cluster_id != 0;
   if (both_belong && hello.caller.cluster_id != self.cluster_id) {
-    return fmt::format("it belongs to cluster {:x}, and this node to cluster {:x}", hello.caller.cluster_id,
+    return fmt::format("the connecting node belongs to cluster {:x}, and the receiving node to cluster {:x}", hello.caller.cluster_id,
                        self.cluster_id);
   }
-  if (hello.purpose == Purpose::kRaft && !both_belong) return "not both nodes belong to a cluster yet";
+  if (hello.purpose == Purpose::kRaft && !both_belong) return "one of the two nodes does not belong to a cluster yet";
   return std::nullopt;
 }
 

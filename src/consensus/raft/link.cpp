@@ -168,9 +168,8 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
     // Without the port, which is another one at each attempt: the same words are not said again at once.
     const auto host = from.substr(0, from.rfind(':'));
     complaints.say(host + who,
-                   fmt::format("refused a connection from {}{}: it did not prove that it belongs to this cluster ({}). "
-                               "Are its scope and its embedded.secret (or certificate) the same as here?",
-                               host, who.empty() ? "" : ", which calls itself " + who, error.message() + why_refused(stream)));
+                   fmt::format("refused a connection from {}{}: it could not be authenticated as a node of this cluster ({}). Check that its scope and its embedded.secret (or certificate) match this node's.",
+                               host, who.empty() ? "" : ", which claims to be " + who, error.message() + why_refused(stream)));
   }
 
   static std::string address_of(net::Stream& stream) {
@@ -221,10 +220,9 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
     if (!connected) {
       if (connected.error().failure == net::NetFailure::kTls) {
         if (!net::has_certificate(self->tls.dials) && connected.error().what.find("certificate verify failed") != std::string::npos) {
-          connected.error().what += " (it has certificates, and no client certificate is configured here: embedded.certfile)";
+          connected.error().what += " (that node uses certificates, but embedded.certfile is not set on this node)";
         }
-        self->complaints.say(address, fmt::format("the node at {} and this one do not know each other: {}. Is "
-                                                  "embedded.secret (or the certificates) the same on both?",
+        self->complaints.say(address, fmt::format("could not authenticate with the node at {}: {}. Check that embedded.secret (or the certificates) match on both nodes.",
                                                   address, connected.error().what));
       }
       co_return std::unexpected(connected.error().what);
@@ -233,8 +231,8 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
     self->remember(stream);
     if (!has_proven_itself(*stream)) {
       stream->close();
-      self->complaints.say(address, fmt::format("the node at {} did not prove that it belongs to this cluster", address));
-      co_return std::unexpected(fmt::format("the node at {} did not prove that it belongs to this cluster", address));
+      self->complaints.say(address, fmt::format("the node at {} could not be authenticated as a node of this cluster", address));
+      co_return std::unexpected(fmt::format("the node at {} could not be authenticated as a node of this cluster", address));
     }
     co_return co_await introduce(self, std::move(stream), std::move(address), purpose, wanted_id, timeout);
   }
@@ -252,18 +250,18 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
       // With TLS 1.3 a refused key shows here: the dialling side's handshake ends before the other's.
       const auto trouble = self->tls.dials.trouble();
       if (!trouble.empty()) self->complaints.say(address, fmt::format("the node at {} closed the connection{}", address, trouble));
-      co_return std::unexpected(fmt::format("the node at {} closed the connection during the greeting{}", address, trouble));
+      co_return std::unexpected(fmt::format("the node at {} closed the connection during the handshake{}", address, trouble));
     }
     const auto welcome = decode_welcome(*frame);
-    if (!welcome) co_return std::unexpected(fmt::format("the node at {} does not speak this protocol", address));
+    if (!welcome) co_return std::unexpected(fmt::format("the node at {} does not use the embedded store's protocol", address));
     self->note_meeting(welcome->callee);
     if (!welcome->accepted) {
-      self->complaints.say(about(purpose, address), fmt::format("the node at {} refused this one: {}", address, welcome->reason));
-      co_return std::unexpected(fmt::format("the node at {} refused this one: {}", address, welcome->reason));
+      self->complaints.say(about(purpose, address), fmt::format("the node at {} refused the connection: {}", address, welcome->reason));
+      co_return std::unexpected(fmt::format("the node at {} refused the connection: {}", address, welcome->reason));
     }
     // Raft's messages would else go to a node that took over the address of the one they are for.
     if (wanted_id != 0 && welcome->callee.raft_id != wanted_id) {
-      co_return std::unexpected(fmt::format("another node is at {}", address));
+      co_return std::unexpected(fmt::format("a different node is now at {}", address));
     }
     self->complaints.settled(about(purpose, address));
     co_return Dialled{.stream = std::move(stream), .peer = welcome->callee};

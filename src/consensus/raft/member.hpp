@@ -1,4 +1,4 @@
-// A member of the Raft group: what it is, what it is set up with, and how it stands.
+// A member of the Raft group: its role, its settings and its status.
 #pragma once
 
 #include <chrono>
@@ -9,7 +9,7 @@
 
 namespace matriarch::consensus::raft {
 
-enum class Role { kStandby, kVoter, kSpare };  // as libraft has them: a standby has the log and no vote
+enum class Role { kStandby, kVoter, kSpare };  // as in libraft: a standby has the log but no vote
 enum class State { kUnavailable, kFollower, kCandidate, kLeader };
 const char* to_string(Role role);
 const char* to_string(State state);
@@ -22,10 +22,10 @@ struct Member {
 };
 
 struct ReplicaSettings {
-  std::string directory;  // of Raft's own files; exists
+  std::string directory;  // for Raft's own files; it must exist
   std::uint64_t id = 0;
   std::string address;
-  // With the shortest leases; longer ones stretch both (pace.hpp).
+  // For the shortest leases; longer leases stretch both times (pace.hpp).
   Pace pace{.election_timeout = std::chrono::milliseconds(150), .heartbeat = std::chrono::milliseconds(50)};
   std::chrono::milliseconds connect_retry{50};
   unsigned snapshot_threshold = 2048;
@@ -38,7 +38,7 @@ struct ReplicaStatus {
   std::uint64_t term = 0;
   std::uint64_t leader_id = 0;
   std::uint64_t last_index = 0;
-  std::uint64_t last_term = 0;     // of the entry there
+  std::uint64_t last_term = 0;     // of the entry at last_index
   std::uint64_t stored_index = 0;  // the last entry that is on the disk
   std::uint64_t commit_index = 0;
   std::uint64_t applied_index = 0;

@@ -111,7 +111,7 @@ std::expected<Key, std::string> derive_key(const std::string& secret, const std:
   constexpr std::uint64_t kCost = 1u << 14;  // 16 MiB and some 30 ms, once at start
   if (EVP_PBE_scrypt(secret.data(), secret.size(), reinterpret_cast<const unsigned char*>(salt.data()), salt.size(),
                      kCost, 8, 1, std::uint64_t{64} << 20, key.data(), key.size()) != 1) {
-    return std::unexpected(std::string("the key of the shared secret could not be derived"));
+    return std::unexpected(std::string("could not derive the TLS key from embedded.secret"));
   }
   return key;
 }
@@ -135,7 +135,7 @@ net::TlsContext make_secret_context(ssl::context::method method, const SharedSec
 
 std::expected<PeerTls, std::string> with_certificates(const PeerSecurity& security) {
   if (security.cafile.empty()) {
-    return std::unexpected(std::string("embedded.certfile is given without embedded.cafile: nodes could not verify each other"));
+    return std::unexpected(std::string("embedded.certfile is set without embedded.cafile, so the nodes cannot verify each other"));
   }
   const net::TlsServerSettings server{.certfile = security.certfile,
                                       .keyfile = security.keyfile,
@@ -169,7 +169,7 @@ std::expected<PeerTls, std::string> with_certificates(const PeerSecurity& securi
 std::expected<PeerTls, std::string> make_peer_tls(const PeerSecurity& security, const std::string& scope,
                                                  const std::string& node) {
   if (security.has_certificates()) return with_certificates(security);
-  if (!security.has_secret()) return std::unexpected(std::string("neither a secret nor certificates are configured"));
+  if (!security.has_secret()) return std::unexpected(std::string("neither embedded.secret nor certificates are configured"));
   const auto key = derive_key(security.secret, scope);
   if (!key) return std::unexpected(key.error());
   const auto second = security.second_secret.empty() ? key : derive_key(security.second_secret, scope);

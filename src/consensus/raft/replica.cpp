@@ -158,7 +158,7 @@ void Replica::Impl::received(std::string_view bytes) {
 int Replica::Impl::apply(std::uint64_t, std::string_view bytes) {
   const auto entry = decode_entry(bytes);
   if (!entry) {
-    give_up("the log holds an entry this program cannot read: the cluster is newer than this program, upgrade it");
+    give_up("the Raft log contains an entry that this version cannot read, because the cluster runs a newer version: upgrade Matriarch on this node");
     return 1;
   }
   const auto moment = receipts.take(entry->ticket).value_or(now());
@@ -166,7 +166,7 @@ int Replica::Impl::apply(std::uint64_t, std::string_view bytes) {
   for (const auto& encoded : entry->commands) {
     const auto command = machine::decode_command(encoded);
     if (!command) {
-      give_up("the log holds a command this program does not know: the cluster is newer than this program, upgrade it");
+      give_up("the Raft log contains a command that this version does not know, because the cluster runs a newer version: upgrade Matriarch on this node");
       return 1;
     }
     auto applied = machine.apply(*command);
@@ -338,7 +338,7 @@ void Replica::Impl::watch_status() {
   tell_of_election(fresh);
   pacer->watch(known, fresh);
   known = fresh;
-  if (fresh.state == State::kUnavailable) return give_up("Raft cannot go on: " + std::string(bridge_last_words()));
+  if (fresh.state == State::kUnavailable) return give_up("Raft cannot continue: " + std::string(bridge_last_words()));
   if (led && !leads) {
     leases.follow();
     spread_wanted = false;
@@ -392,7 +392,7 @@ void Replica::Impl::watch_disks(const ReplicaStatus& fresh) {
     disks.forget_others();
   }
   if (!took || *took < kSlow) return;
-  complaints.say("disk", fmt::format("fsync of the consensus directory {} took {:.1f} s: its disk is busy. Leases do not wait for it, changes of the cluster do",
+  complaints.say("disk", fmt::format("fsync in the consensus directory {} took {:.1f} s: its disk is busy. This delays changes to the cluster's state, but not lease renewals",
                                      settings.directory, std::chrono::duration<double>(*took).count()));
 }
 
@@ -400,7 +400,7 @@ void Replica::Impl::watch_standstill() {
   const std::chrono::milliseconds all(bridge_stood_still_ms(raft));
   const auto fresh = all - std::exchange(stood_still, all);
   if (fresh < pacer->pace().election_timeout) return;
-  complaints.say("standstill", fmt::format("this process stood still for {:.1f} s, and renewed no lease meanwhile: look for a paused machine, or a lack of processors or memory",
+  complaints.say("standstill", fmt::format("the store process was stalled for {:.1f} s, and renewed no leases during that time: check for a paused virtual machine, or a shortage of CPU or memory",
                                            std::chrono::duration<double>(fresh).count()));
 }
 
@@ -410,7 +410,7 @@ void Replica::Impl::tell_of_election(const ReplicaStatus& fresh) {
   if (fresh.leader_id != 0) return complaints.say("leader", fmt::format("{} leads Raft in term {}", name_of(fresh.leader_id), fresh.term), LogLevel::kInfo);
   if (fresh.term != known.term || known.term == transfer_term) return;  // an election that another has begun
   const bool led = known.leader_id == settings.id;
-  complaints.say("silence", led ? "no majority answers: this node leads Raft no more" : fmt::format("Raft's leader {} is silent: asking for votes", name_of(known.leader_id)));
+  complaints.say("silence", led ? "this node is no longer the Raft leader, because it cannot reach a quorum" : fmt::format("the Raft leader {} is unreachable: starting an election", name_of(known.leader_id)));
 }
 
 void Replica::Impl::give_up(std::string why) {

@@ -15,8 +15,7 @@ bool equal_in_constant_time(const std::string& a, const std::string& b) {
 }
 
 constexpr const char* kStranger =
-    "this port is open to root. Others, such as a Patroni node with this address in etcd3.hosts, need a "
-    "client user: set embedded.client_username and embedded.client_password on the nodes of the store, and etcd3.username and .password there";
+    "only root may use this port without credentials. Other clients, such as a Patroni node with this address in etcd3.hosts, need a client user: set embedded.client_username and embedded.client_password on the nodes of the store, and etcd3.username and etcd3.password on the client";
 
 }  // namespace
 

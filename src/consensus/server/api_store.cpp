@@ -23,8 +23,8 @@ namespace {
 net::HttpResponse response_for(const Reply& reply) {
   switch (reply.verdict) {
     case Reply::Verdict::kDone: return ok({{"done", true}});
-    case Reply::Verdict::kNotLeader: return to_response({RpcCode::kUnavailable, "no leader was found: " + reply.reason});
-    case Reply::Verdict::kUnknown: return to_response({RpcCode::kUnavailable, "it is not known whether it was done: " + reply.reason});
+    case Reply::Verdict::kNotLeader: return to_response({RpcCode::kUnavailable, "could not reach the store's leader: " + reply.reason});
+    case Reply::Verdict::kUnknown: return to_response({RpcCode::kUnavailable, "the outcome of the request is unknown: " + reply.reason});
     case Reply::Verdict::kRefused: return to_response({RpcCode::kFailedPrecondition, reply.reason});
     case Reply::Verdict::kTryLater: return to_response({RpcCode::kUnavailable, "not possible at the moment: " + reply.reason});
   }
@@ -55,7 +55,7 @@ std::optional<std::string> unless_empty(const std::string& text) { return text.e
 model::StoreStanding status_of_newcomer(const consensus::Node& node) {
   return {.cluster_id = "0",
           .node = {{fmt::format("{:x}", node.id()), node.settings().name, "no member yet"}},
-          .obstacle = unless_empty(node.obstacle()).value_or("it is starting")};
+          .obstacle = unless_empty(node.obstacle()).value_or("the node is starting")};
 }
 
 // A node that is cut off sees no leader, though the others have one. A member without a vote would never notice its loss.

@@ -79,7 +79,7 @@ AsyncResult<Answer> Client::ask(Call call, Milliseconds timeout) {
   if (!response && response.error().failure == net::NetFailure::kTls) complaints_.say(response.error().what);
   if (!response) co_return std::unexpected(error_of(response.error(), is_read));
   if (net::find_header(response->headers, "X-Consul-Results-Filtered-By-ACLs") == "true") {
-    const StoreError filtered{StoreFailure::kRejected, "the token may not read all keys of the cluster"};
+    const StoreError filtered{StoreFailure::kRejected, "the ACL token may not read all keys of the cluster"};
     tell(filtered);
     co_return std::unexpected(filtered);
   }
@@ -94,9 +94,9 @@ AsyncResult<Answer> Client::ask(Call call, Milliseconds timeout) {
   co_return std::unexpected(error);
 }
 
-// Only a refusal is logged, since it needs the operator. Other failures pass by themselves.
+// Only a refusal is logged, because it needs the operator. Other failures are transient.
 void Client::tell(const StoreError& error) {
-  if (error.failure == StoreFailure::kRejected) complaints_.say("Consul refuses: " + error.what);
+  if (error.failure == StoreFailure::kRejected) complaints_.say("Consul refused a request: " + error.what);
 }
 
 AsyncResult<Answer> Client::call(Call call, Deadline deadline) {
@@ -131,10 +131,11 @@ AsyncResult<Committed> Client::transaction(boost::json::array operations, Deadli
 StoreResult<Client::Keys> Client::keys_of(const StoreResult<Answer>& answer) {
   if (!answer) return std::unexpected(answer.error());
   if (answer->index <= 0)
-    return failed(StoreFailure::kUnreachable, "an answer without X-Consul-Index: is a proxy in between?");
+    return failed(StoreFailure::kUnreachable,
+                  "the response has no X-Consul-Index header: check for a proxy between this node and Consul");
   if (answer->status == 404) return Keys{.all = {}, .index = answer->index};
   auto keys = keys_in(answer->body);
-  if (!keys) return failed(StoreFailure::kUnreachable, "Consul's list of keys cannot be read");
+  if (!keys) return failed(StoreFailure::kUnreachable, "could not parse Consul's list of keys");
   return Keys{.all = std::move(*keys), .index = answer->index};
 }
 

@@ -31,7 +31,7 @@ struct Call {
 struct Answer {
   unsigned status = 0;  // below 300, 404 or 409
   std::string body = {};
-  std::int64_t index = 0;  // where a blocking query goes on
+  std::int64_t index = 0;  // where a blocking query continues
   // An earlier answer was lost: what was asked for may have been done then.
   bool was_repeated = false;
 };

@@ -38,13 +38,13 @@ LeaseStore::LeaseStore(asio::any_io_executor executor, ClientSettings settings, 
 
 // ---- session -------------------------------------------------------------------------------------------------------
 
-// A lost answer leaves a session that nobody uses, which runs out by itself.
+// A lost answer leaves an unused session, which expires automatically.
 AsyncResult<SessionGrant> LeaseStore::open_session(Milliseconds ttl, Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   while (true) {
     auto lasts = std::max<Milliseconds>(ttl / 2, session_.shortest);
-    // A failing health check ends a session at once, while its holder still counts on it. LockDelay then keeps others
-    // from the key for that long. Consul allows a delay of a minute at most.
+    // A failing health check ends a session at once, while its holder still counts on it. LockDelay then keeps other
+    // nodes from the key for the session's ttl. Consul allows a delay of a minute at most.
     const bool may_end_early = !session_.checks.empty();
     if (may_end_early) lasts = std::min(lasts, kLongestDelay);
     const json::object wanted{{"Name", session_.name},
@@ -56,14 +56,17 @@ AsyncResult<SessionGrant> LeaseStore::open_session(Milliseconds ttl, Millisecond
     const auto answer = co_await client_->call(std::move(call), deadline);
     if (answer) {
       const std::string id = model::text_at(model::read_json(answer->body), "ID");
-      if (id.empty()) co_return failed(StoreFailure::kRejected, "Consul made a session without an id: " + answer->body);
+      if (id.empty())
+        co_return failed(StoreFailure::kRejected, "Consul created a session without an id: " + answer->body);
       const auto session = sessions_->remember(id);
       co_return SessionGrant{.session = session, .ttl_granted = lasts};
     }
     StoreError error = answer.error();
     const auto shortest = shortest_session_in(error.what);
     if (!shortest || *shortest <= session_.shortest) {
-      if (may_end_early) client_->complain("no session; each of consul.checks must exist and pass: " + error.what);
+      if (may_end_early)
+        client_->complain("could not create a Consul session; every check in consul.checks must exist and pass: " +
+                          error.what);
       if (error.failure == StoreFailure::kUnknown) error.failure = StoreFailure::kUnreachable;
       co_return std::unexpected(error);
     }
@@ -75,9 +78,9 @@ AsyncResult<SessionGrant> LeaseStore::keep_alive(SessionToken session, Deadline 
   Call call{.method = "PUT", .path = "session/renew/" + sessions_->uuid_of(session)};
   const auto answer = co_await client_->call(std::move(call), deadline);
   if (!answer) co_return std::unexpected(while_renewing(answer.error()));
-  if (answer->status == 404) co_return failed(StoreFailure::kLost, "the session has run out");
+  if (answer->status == 404) co_return failed(StoreFailure::kLost, "the session has expired");
   const auto ttl = ttl_of_session_in(answer->body);
-  if (!ttl) co_return failed(StoreFailure::kUnreachable, "Consul does not tell the session's ttl");
+  if (!ttl) co_return failed(StoreFailure::kUnreachable, "Consul did not report the session's ttl");
   co_return SessionGrant{.session = session, .ttl_granted = *ttl};
 }
 
@@ -179,7 +182,7 @@ AsyncResult<Revision> LeaseStore::acquire_free(SessionToken session, MemberName 
     co_return co_await acquire_free(session, std::move(me), guards, leader->mod_revision, deadline);
   }
   if (leader && !leader->value.empty()) co_return std::unexpected(another_leads(leader));
-  co_return failed(StoreFailure::kConflict, "/sync or /failover changed meanwhile: " + result->error);
+  co_return failed(StoreFailure::kConflict, "/sync or /failover was changed concurrently: " + result->error);
 }
 
 // Binds the leader key, which carries our name, to this session. It must still have the version `seen`, so that a
@@ -194,7 +197,7 @@ AsyncResult<Revision> LeaseStore::bind_own(SessionToken session, MemberName me, 
   if (!leader) co_return std::unexpected(leader.error());
   const bool is_ours = *leader && (*leader)->value == me.text;
   if (is_ours && (*leader)->lease == session.value) co_return Revision{(*leader)->mod_revision};
-  if (is_ours) co_return failed(StoreFailure::kConflict, "the leader key was written meanwhile");
+  if (is_ours) co_return failed(StoreFailure::kConflict, "the leader key was changed concurrently");
   co_return std::unexpected(another_leads(*leader));
 }
 

@@ -21,7 +21,7 @@ namespace matriarch::store::consul {
 struct SessionSettings {
   std::string name;                      // "demo-pg1", for people who look at Consul
   std::vector<std::string> checks = {};  // Consul's health checks that end it
-  Milliseconds shortest{10'000};         // ttl that Consul allows; raised if it demands more
+  Milliseconds shortest{10'000};         // the shortest ttl that Consul allows; raised if it demands more
 };
 
 class LeaseStore final : public ports::LeaseStore {

@@ -55,7 +55,7 @@ json::object registration_of(const model::Member& member, const ServiceSettings&
   std::vector<std::string> tags = settings.tags;
   std::sort(tags.begin(), tags.end());
   tags.push_back(role);
-  if (role == "primary") tags.emplace_back("master");  // the name that DNS had for it before Patroni 4
+  if (role == "primary") tags.emplace_back("master");  // the role's DNS name before Patroni 4
   const std::string api = member.api_url.substr(0, member.api_url.rfind('/'));
   json::object check{{"http", api + "/" + role},
                      {"interval", settings.check_interval},

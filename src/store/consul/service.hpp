@@ -21,7 +21,7 @@ struct ServiceSettings {
   std::vector<std::string> tags = {};
   std::string check_interval = "5s";
   std::string tls_server_name = {};
-  Milliseconds gone_after{150'000};  // Consul forgets it when its check has failed for so long
+  Milliseconds gone_after{150'000};  // Consul deregisters the service when its check has failed this long
 };
 
 // "My_Cluster.1" -> "my-cluster-1": what DNS allows.

@@ -80,8 +80,8 @@ AsyncResult<bool> Store::is_led_by(MemberName name, Deadline deadline) {
   co_return leader && leader->value == name.text;
 }
 
-// A write leaves a key bound to its session, and another session cannot lock it. Such a key has to be removed and made
-// anew.
+// A write leaves a key bound to its session, and another session cannot lock it. Such a key has to be removed and
+// recreated.
 bool Store::is_in_the_way(const Change& change) const {
   const auto present = known(change.name);
   return change.value && present && present->session != 0 && present->session != change.session;
@@ -92,7 +92,7 @@ boost::json::array Store::operations_for(const Change& change) const {
   boost::json::array operations;
   if (change.expected) operations.push_back(check_key(name, change.expected->value));
   if (change.led_by) operations.push_back(check_key(key(layout::kLeader), known(layout::kLeader)->mod_revision));
-  // Consul keeps the version of a key that is set to what it is.
+  // Consul keeps the version of a key that is set to its current value.
   const bool needs_new_version = change.name == layout::kSync;
   if (!change.value || needs_new_version || is_in_the_way(change)) operations.push_back(remove_key(name));
   if (change.value && change.session != 0) {

@@ -52,7 +52,7 @@ class Store final : public RecordStore {
   std::shared_ptr<Client> client_;
   std::shared_ptr<Watcher> watcher_;
   std::shared_ptr<Service> service_;
-  std::string own_record_;  // the name of this member's record, once it was written
+  std::string own_record_;  // the name of this member's record, once it has been written
 };
 
 }  // namespace matriarch::store::consul

@@ -86,7 +86,7 @@ std::int64_t Watcher::newest_known() const {
 }
 
 // The index goes back when the store was restored, or has forgotten old deletions. The answer then replaces the view,
-// unless something newer was learned while it was on its way: then everything is read again.
+// unless something newer was learned while the request was in flight: then everything is read again.
 void Watcher::take(const Client::Keys& keys, std::int64_t known_when_sent) {
   const bool went_back = keys.index < known_when_sent;
   if (view_.is_loaded() && keys.index == view_.complete_to() && !went_back) return;

@@ -96,7 +96,7 @@ const KeyValue* Committed::find(std::string_view key) const {
 StoreResult<Committed> committed(std::string_view body) {
   Committed result;
   const auto document = model::read_json(body, kLargestAnswer);
-  if (!document) return failed(StoreFailure::kUnknown, "the answer to a transaction is no JSON");
+  if (!document) return failed(StoreFailure::kUnknown, "the response to a transaction is not valid JSON");
   for (const auto& one : model::array_at(document, "Errors"))
     result.error += (result.error.empty() ? "" : "; ") + model::text_at(one, "What");
   if (result.error.contains("invalid session")) return failed(StoreFailure::kLost, result.error);
@@ -142,7 +142,7 @@ StoreError error_of(unsigned status, std::string_view body) {
   const auto says = [&](std::string_view part) { return said.contains(part); };
   if (says("invalid session")) return {StoreFailure::kLost, what};
   if (says("Invalid Session TTL")) return {StoreFailure::kRejected, what};
-  // Consul says these before it proposes anything, so nothing was written.
+  // Consul returns these errors before it proposes anything, so nothing was written.
   if (says("No cluster leader") || says("No path to datacenter") || status == 429 || status == 503) {
     return {StoreFailure::kUnreachable, what};
   }

@@ -32,7 +32,7 @@ boost::json::object remove_key(std::string_view key);
 
 struct Committed {
   std::vector<KeyValue> keys;  // as each operation left or found its key, without values
-  std::string error;           // the condition that did not hold, so that nothing was done; empty: all was
+  std::string error;           // the condition that failed, so that nothing was done; empty: all was done
   // An earlier answer was lost. The transaction may have been done then, which may be why a condition fails now.
   bool was_repeated = false;
 

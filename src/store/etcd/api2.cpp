@@ -41,12 +41,12 @@ Outcome<boost::json::object> api2_answer(const net::HttpResponse& response, cons
   }
   Failure failure{
       .kind = response.status >= 400 && response.status < 500 ? Failure::Kind::kRefused : Failure::Kind::kAmbiguous,
-      .what = fmt::format("{} answers with HTTP status {}: {} {}", server, response.status,
+      .what = fmt::format("{} answered with HTTP status {}: {} {}", server, response.status,
                           model::text_at(answer, "message"), model::text_at(answer, "cause"))};
   if (response.status == 404)
     failure.what = server +
-                   " does not offer version 2 of etcd's API, which the section `etcd` means. Name the section `etcd3`; "
-                   "if the cluster has its keys in version 2, start etcd with --enable-v2";
+                   " does not offer etcd's v2 API, which the section `etcd` selects. Rename the section to `etcd3` or, "
+                   "if the cluster's keys are in the v2 store, start etcd with --enable-v2";
   if (response.status == 401) failure.what += " (see etcd.username and etcd.password)";
   return std::unexpected(std::move(failure));
 }

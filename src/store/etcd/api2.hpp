@@ -1,4 +1,4 @@
-// How the client speaks version 2 of etcd's API: forms instead of JSON, and the login with every request. Pure.
+// How the client speaks version 2 of etcd's API: forms instead of JSON, and credentials with every request. Pure.
 #pragma once
 
 #include "store/etcd/failure.hpp"

@@ -244,7 +244,7 @@ asio::awaitable<Client::Answer> Client::send(ServerPtr server, Request request, 
   if (response->status >= 400) co_return std::unexpected(failure_of(response->status, response->body));
   auto parsed = model::read_json(response->body, kLargestAnswer);
   if (!parsed || !parsed->is_object()) {
-    co_return std::unexpected(Failure{.kind = Failure::Kind::kAmbiguous, .what = server->name + " answered with something that is not JSON"});
+    co_return std::unexpected(Failure{.kind = Failure::Kind::kAmbiguous, .what = server->name + " sent a response that is not valid JSON"});
   }
   json::object answer = std::move(parsed->get_object());
   if (answer.contains("error")) co_return std::unexpected(failure_of(response->status, response->body));  // of a stream that had begun
@@ -259,20 +259,20 @@ std::optional<Failure> Client::judge(const ServerPtr& server, const Header& head
   if (header.cluster_id == 0) return std::nullopt;
   if (cluster_id_ != header.cluster_id) {
     if (cluster_id_ != 0 && !server->is_configured) {
-      return Failure{.kind = Failure::Kind::kAmbiguous, .what = server->name + " belongs to another cluster of the store"};
+      return Failure{.kind = Failure::Kind::kAmbiguous, .what = server->name + " belongs to a different store cluster"};
     }
     if (cluster_id_ != 0 && report_) {
-      report_(fmt::format("the store at {} has another cluster id than before ({:x}, was {:x}); it was set up anew?", server->name, header.cluster_id, cluster_id_));
+      report_(fmt::format("the cluster id of the store at {} has changed (now {:x}, was {:x}); the store may have been recreated", server->name, header.cluster_id, cluster_id_));
     }
     cluster_id_ = header.cluster_id;
     newest_term_ = 0;
   }
   if (header.raft_term < newest_term_ && !settles) {
-    const std::string what = fmt::format("{} is stale: its term is {}, {} was seen", server->name, header.raft_term, newest_term_);
+    const std::string what = fmt::format("{} is stale: its Raft term is {}, but term {} has already been seen", server->name, header.raft_term, newest_term_);
     return Failure{.kind = Failure::Kind::kAmbiguous, .what = what, .is_stale = true};
   }
   if (!settles) return std::nullopt;
-  if (header.raft_term < newest_term_ && report_) report_(fmt::format("the store went back from term {} to {}: it was restored or set up anew", newest_term_, header.raft_term));
+  if (header.raft_term < newest_term_ && report_) report_(fmt::format("the store's Raft term went back from {} to {}: the store was restored or recreated", newest_term_, header.raft_term));
   newest_term_ = header.raft_term;
   return std::nullopt;
 }
@@ -307,7 +307,7 @@ asio::awaitable<std::optional<Failure>> Client::shake_hands(ServerPtr server, De
   }
   const std::string version = model::text_at(parsed->get_object(), "etcdcluster");
   auto prefix = version_prefix(version);
-  if (!prefix) co_return Failure{.what = fmt::format("{} is of version '{}'; 3.3 or newer is needed", server->name, version)};
+  if (!prefix) co_return Failure{.what = fmt::format("{} has version '{}', but 3.3 or later is required", server->name, version)};
   version_ = std::move(*prefix);
   co_return std::nullopt;
 }
@@ -337,7 +337,7 @@ asio::awaitable<std::optional<Failure>> Client::log_in(ServerPtr server, std::st
   const auto login = latest;
   if (is_new) asio::co_spawn(executor_, see_through(shared_from_this(), server, login, std::max(deadline, Clock::now() + kLoginTime)), asio::detached);
   while (!login->is_over && !has_another_token()) {
-    if (Clock::now() >= deadline) co_return ended(fmt::format("login as '{}' at {}: no answer yet", settings_.username, server->name));
+    if (Clock::now() >= deadline) co_return ended(fmt::format("login as '{}' at {}: no response yet", settings_.username, server->name));
     const auto timer = std::make_shared<asio::steady_timer>(executor_, deadline);
     awaiting_login_.push_back(timer);
     boost::system::error_code woken;
@@ -378,7 +378,7 @@ asio::awaitable<std::optional<Failure>> Client::fetch_token(ServerPtr server, De
     co_return failure;
   }
   std::string token = model::text_at(model::read_json(response->body), "token");
-  if (token.empty()) co_return Failure{.what = server->name + " answered a login without a token"};
+  if (token.empty()) co_return Failure{.what = server->name + " returned no token for a login"};
   token_ = std::move(token);
   is_open_ = false;
   co_return std::nullopt;
@@ -435,7 +435,7 @@ asio::awaitable<void> Client::search(Deadline deadline) {
   const auto self = shared_from_this();
   auto discovery = *settings_.discovery;
   auto found = co_await find_servers(std::move(discovery), deadline);
-  if (found.endpoints.empty() && report_) report_(fmt::format("no server of the store was found by SRV records of {}", settings_.discovery->domain));
+  if (found.endpoints.empty() && report_) report_(fmt::format("no server of the store was found in the DNS SRV records of {}", settings_.discovery->domain));
   if (found.endpoints.empty() || closed_) co_return;
   settings_.endpoints = std::move(found.endpoints);
   settings_.tls = std::move(found.tls);
@@ -502,7 +502,7 @@ asio::awaitable<Client::StreamEnd> Client::stream_from(ServerPtr server, Request
   if (bad) {
     end.failure = std::move(bad);
   } else if (messages.is_broken()) {
-    end.failure = Failure{.what = server->name + ": the stream is not JSON"};
+    end.failure = Failure{.what = server->name + ": the stream is not valid JSON"};
   } else if (!response) {
     end.failure = failure_of(response.error());
   } else if (response->status >= 400) {

@@ -65,7 +65,7 @@ Failure failure_of(unsigned status, std::string_view body) {
     return {.kind = kind_of(*error, status), .code = error->code, .what = error->message};
   }
   // Not etcd's word: a proxy in between, or another program on that port.
-  return {.kind = status >= 500 ? Kind::kAmbiguous : Kind::kNotProcessed, .what = fmt::format("HTTP status {} without a known body", status)};
+  return {.kind = status >= 500 ? Kind::kAmbiguous : Kind::kNotProcessed, .what = fmt::format("HTTP status {} with an unrecognized body", status)};
 }
 
 Failure failure_of(const net::NetError& error) {

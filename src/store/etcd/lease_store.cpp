@@ -98,7 +98,7 @@ asio::awaitable<StoreResult<LeaseStore::Kept>> LeaseStore::keep_alive(SessionTok
     leader_was_told_ = names_keys || has_leader;
     co_return Kept{.grant = {.session = session, .ttl_granted = ttl}, .has_leader = has_leader};
   }
-  if (number_in(result, "ID") == session.value) co_return std::unexpected(StoreError{StoreFailure::kLost, "the session has run out"});
+  if (number_in(result, "ID") == session.value) co_return std::unexpected(StoreError{StoreFailure::kLost, "the session has expired"});
   // An error inside of a stream's answer, which comes with status 200.
   const auto failure = failure_of(200, model::write_json(*answer));
   co_return std::unexpected(while_renewing(failure));
@@ -184,7 +184,7 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::acquire_free(SessionToken ses
   if (!guards.replaces && leader && leader->value.empty() && leader->mod_revision != emptied) {
     co_return co_await acquire_free(session, std::move(me), std::move(guards), leader->mod_revision, deadline);
   }
-  const std::string why = leader && !leader->value.empty() ? "the leader key belongs to " + leader->value : "/sync or /failover changed meanwhile";
+  const std::string why = leader && !leader->value.empty() ? "the leader key belongs to " + leader->value : "/sync or /failover was changed concurrently";
   co_return std::unexpected(StoreError{StoreFailure::kConflict, why});
 }
 
@@ -219,7 +219,7 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::bind_own(SessionToken session
   const auto leader = first_of(response_in(committed->answer, 0, "response_range"));
   if (leader && leader->value == me.text && leader->lease == session.value) co_return Revision{leader->mod_revision};
   const bool is_ours = leader && leader->value == me.text;
-  co_return std::unexpected(StoreError{StoreFailure::kConflict, is_ours ? "the leader key was written meanwhile"
+  co_return std::unexpected(StoreError{StoreFailure::kConflict, is_ours ? "the leader key was changed concurrently"
                                                                        : "the leader key belongs to " + (leader ? leader->value : std::string("nobody"))});
 }
 

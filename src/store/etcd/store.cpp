@@ -36,7 +36,7 @@ void Store::suspect(const MemberName& member) {
   if (!client_->is_of_own_node()) return client_->expect_election();
   Request hint{.path = "/matriarch/suspect", .body = model::write_json(boost::json::object{{"member", member.text}}), .is_local = true};
   asio::co_spawn(client_->executor(), client_->call(std::move(hint), Clock::now() + Milliseconds(1'000)), [client = client_](std::exception_ptr thrown, auto answer) {
-    if (!thrown && !answer) client->report("the store's election could not be hastened: " + answer.error().what);
+    if (!thrown && !answer) client->report("could not ask the store for an early election: " + answer.error().what);
   });
 }
 

@@ -14,8 +14,8 @@ namespace {
 namespace asio = boost::asio;
 namespace json = boost::json;
 
-// More than any cluster's own records take. An answer of this size holds others' data, and repeating it would load the
-// store.
+// More than any cluster's own records take. An answer of this size holds other programs' data, and repeating it would
+// load the store.
 constexpr std::size_t kLarge = 2u << 20;
 
 std::size_t size_of(const std::vector<KeyValue>& records) {
@@ -32,7 +32,7 @@ asio::awaitable<Outcome<WholeRead::Records>> WholeRead::read(Deadline deadline) 
     records = co_await read_own(deadline);
   else
     records = co_await read_everything(deadline);
-  // An answer that was too large cannot be told from a store that is away, so the next attempt takes the other way.
+  // An answer that was too large cannot be told from an unreachable store, so the next attempt uses the other method.
   if (!records && (records.error().was_silent || records.error().kind == Failure::Kind::kAmbiguous))
     own_alone_ = !own_alone_;
   if (records && !own_alone_) own_alone_ = size_of(records->all) > kLarge;
@@ -83,8 +83,8 @@ asio::awaitable<Outcome<WholeRead::Records>> WholeRead::read_own(Deadline deadli
 void WholeRead::tell_of(const std::vector<std::string>& strangers) {
   if (strangers.empty() || std::exchange(has_told_, true)) return;
   client_->report(
-      fmt::format("all keys below {} could not be read in time; {} that are not this cluster's are left out from now "
-                  "on (the first is {}): remove them from the store if they are large",
+      fmt::format("could not read all keys below {} in time; {} keys that do not belong to this cluster are skipped "
+                  "from now on (the first is {}). Remove them from the store if they are large",
                   prefix_, strangers.size(), strangers.front()));
 }
 

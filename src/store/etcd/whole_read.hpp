@@ -1,7 +1,7 @@
 // One linearizable read of all records of a cluster.
 //
-// Others may keep data below the same prefix, in any amount. Where that keeps the records from being read in time, the
-// names are read first and then the cluster's own alone.
+// Other programs may keep any amount of data below the same prefix. If that keeps the records from being read in time,
+// the names are read first, and then only the cluster's own records.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>

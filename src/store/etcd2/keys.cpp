@@ -25,7 +25,7 @@ std::string ttl_field(SessionToken session) {
 }  // namespace
 
 AsyncResult<Tree> Keys::read() {
-  StoreError error = failure_.value_or(StoreError{.what = "the store has not answered in time"});
+  StoreError error = failure_.value_or(StoreError{.what = "the store did not respond in time"});
   if (error.failure != StoreFailure::kRejected && Clock::now() < deadline_) {
     etcd::Request request{.path = etcd::api2_path(prefix_) + "?recursive=true&quorum=true", .repeatable = true};
     const auto answer = co_await client_->call(std::move(request), deadline_);

@@ -5,12 +5,13 @@
 namespace matriarch::store::etcd2 {
 namespace {
 
-// One server's wall clock sets the end of a key, and another's judges it. A quarter is left for their difference.
+// One server's wall clock sets a key's expiry, and another's may check it. A quarter of the ttl is left for their
+// difference.
 SessionGrant grant_of(SessionToken session) {
   return {session, Milliseconds(Sessions::ttl_of(session)) * 3 / 4};
 }
 
-// No transaction spans two keys. Whoever has acquired reads everything again before it promotes
+// No transaction spans two keys. A node that has acquired the lease reads everything again before it promotes
 // (docs/reference/invariants.md S4).
 std::string obstacle_to_acquisition(const Tree& tree, const model::AcquireLease& guards) {
   const KeyValue leader = tree.record(layout::kLeader);
@@ -23,7 +24,7 @@ std::string obstacle_to_acquisition(const Tree& tree, const model::AcquireLease&
     return expected && expected->value != tree.stored(name).mod_revision;
   };
   return has_changed(layout::kSync, guards.sync_revision) || has_changed(layout::kFailover, guards.failover_revision)
-             ? "/sync or /failover changed meanwhile"
+             ? "/sync or /failover was changed concurrently"
              : "";
 }
 

@@ -1,4 +1,4 @@
-// The sessions of this process. etcd's API 2 knows none: they are numbers that are made up here.
+// The sessions of this process. etcd's API 2 has no sessions, so they are numbers that are made up here.
 #pragma once
 
 #include <chrono>

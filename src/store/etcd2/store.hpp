@@ -1,5 +1,5 @@
-// ports::Store over etcd's API 2. Conditions are judged on a read, and the write counts for the version read then: what
-// a former leader sends late is refused once its successor has written that record.
+// ports::Store over etcd's API 2. Conditions are checked on a read, and the write is conditional on the version that
+// was read. So a former leader's late write is refused once its successor has written that record.
 #pragma once
 
 #include "store/etcd2/keys.hpp"
@@ -9,8 +9,8 @@
 
 namespace matriarch::store::etcd2 {
 
-// Keeps a view up to date: waits for any change below the prefix, then reads everything. A server without a quorum
-// waits as patiently as a healthy one, so there is also a read every half silence bound.
+// Keeps a view up to date: waits for any change below the prefix, then reads everything. A server without a quorum lets
+// a request wait just as a healthy one does, so there is also a read every half silence bound.
 class Watcher {
  public:
   Watcher(std::shared_ptr<etcd::Client> client, std::string prefix, Milliseconds silence_bound)

@@ -1,6 +1,6 @@
 // A cluster's keys as one read of etcd's API 2 shows them. Pure.
 //
-// That API has a ttl for each key, and no sessions. So a key of ours has a note beside it, `matriarch/owners/NAME`,
+// That API has a ttl for each key, and no sessions. So each of our keys has a companion note, `matriarch/owners/NAME`,
 // that names its session. The note counts only for the key that it was written for.
 #pragma once
 

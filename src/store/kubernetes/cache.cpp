@@ -38,7 +38,7 @@ void Cache::apply(Kind kind, const WatchEvent& event) {
   if (event.kind == WatchEvent::Kind::kChanged) return put(kind, event.object);
   const auto found = known.entries.find(event.object.name);
   if (event.kind != WatchEvent::Kind::kDeleted || found == known.entries.end()) return;
-  if (found->second.object.version > event.object.version) return;  // ours, made anew
+  if (found->second.object.version > event.object.version) return;  // we have recreated it since
   known.entries.erase(found);
   changed();
 }
@@ -61,7 +61,7 @@ void Cache::put(Kind kind, const Object& object) {
   known.entries.insert_or_assign(object.name, std::move(entry));
 }
 
-// A renewal changes no record: nobody has to hear of it.
+// A renewal changes no record, so no subscriber has to be told.
 bool Cache::is_news(Kind kind, const Entry& before, const Entry& now) {
   if (before.records != now.records) return true;
   return kind == Kind::kPods &&

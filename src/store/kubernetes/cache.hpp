@@ -1,5 +1,5 @@
-// The cluster as lists and watches deliver it, with the answers to our own requests laid over, so that a writer never
-// sees an older view than its own write. No I/O; the clock is that of the lock alone.
+// The cluster as lists and watches deliver it, overlaid with the answers to our own requests, so that a writer never
+// sees an older view than its own write. No I/O; the clock is used only for the lock.
 #pragma once
 
 #include <array>
@@ -19,11 +19,11 @@ class Cache {
   Cache(Names names, std::shared_ptr<Node> node) : names_(std::move(names)), node_(std::move(node)) {}
 
   bool is_loaded() const { return part(Kind::kPods).loaded && part(Kind::kObjects).loaded; }
-  // Everything up to this version was delivered: where a watch goes on.
+  // Everything up to this version was delivered; a watch continues from here.
   std::int64_t complete_to(Kind kind) const { return part(kind).complete_to; }
 
-  // All objects, as a list that was asked for when complete_to() was `known_when_sent` has them. A version below that
-  // can only mean that the store was set back, or set up anew: everything is replaced.
+  // Loads all objects from a list that was requested when complete_to() was `known_when_sent`. A version below that can
+  // only mean that the store was restored or recreated, and then everything is replaced.
   void load(Kind kind, const List& list, std::int64_t known_when_sent);
   void apply(Kind kind, const WatchEvent& event);
   // From answers to requests of our own, which may lie ahead of the watch.
@@ -36,8 +36,8 @@ class Cache {
   // an acquisition of the lease checks those.
   std::optional<layout::Record> record(std::string_view name) const;
 
-  // Kubernetes sends no event when a lock runs out. This hides the leader's record if it has; otherwise it returns the
-  // moment at which it will.
+  // Kubernetes sends no event when a lock expires. This hides the leader's record if the lock has expired; otherwise it
+  // returns when the lock will expire.
   std::optional<Clock::time_point> judge_lock();
   // Null until both kinds were read. Parsed at most once for each change.
   ClusterPtr snapshot();

@@ -87,9 +87,9 @@ void Client::leave(const std::string& address) {
   looked_at_.reset();
 }
 
-// ---- who we are ----------------------------------------------------------------------------------------------------
+// ---- credentials ---------------------------------------------------------------------------------------------------
 
-// A file that cannot be read leaves in force what it held before.
+// If the token file cannot be read, the previous token stays in use.
 std::string Client::authorization() {
   if (settings_.token_file.empty()) return settings_.authorization;
   const auto now = Clock::now();
@@ -129,7 +129,7 @@ Client::Attempt Client::judge(const Call& call, const net::HttpResponse& respons
   if (status < 300 || is_of_object) return Answer{.status = status, .body = response.body};
   Failed failure{.error = {StoreFailure::kRejected, fmt::format("{} ({})", message_in(response.body), status)}};
   failure.rest = rest_asked_for(response);
-  const bool is_busy = status == 429 || status == 503;  // said before anything was done
+  const bool is_busy = status == 429 || status == 503;  // returned before anything was done
   const bool is_passing = is_busy || status == 500 || status == 504 || settings_.retriable_codes.contains(status);
   failure.may_pass = is_passing || failure.rest.has_value();
   if (failure.may_pass) {
@@ -145,9 +145,9 @@ Client::Attempt Client::judge(const Call& call, const net::HttpResponse& respons
   return std::unexpected(failure);
 }
 
-// Only for refusals, which need the operator. Other failures pass by themselves.
+// Only for refusals, which need the operator. Other failures are transient.
 void Client::tell(const std::string& trouble) {
-  complaints_.say("Kubernetes refuses: " + trouble);
+  complaints_.say("Kubernetes refused a request: " + trouble);
 }
 
 asio::awaitable<Client::Attempt> Client::ask(Call call, Milliseconds timeout) {
@@ -220,7 +220,7 @@ asio::awaitable<std::optional<Answer>> Client::watch(std::string path, net::OnCh
   co_return Answer{.status = response->status, .body = response->body};
 }
 
-// ---- past the service ----------------------------------------------------------------------------------------------
+// ---- bypassing the service -----------------------------------------------------------------------------------------
 
 void Client::look_for_servers() {
   const bool is_due = !looked_at_ || Clock::now() - *looked_at_ > kServersAreKnownFor;
@@ -240,7 +240,9 @@ asio::awaitable<void> Client::find_servers() {
   if (!response || closed_) co_return;
   if (response->status == 403) {
     settings_.bypass.reset();
-    tell("bypass_api_service needs the right to get the endpoints \"kubernetes\" in \"default\": going by the service");
+    tell(
+        "bypass_api_service needs permission to get the Endpoints \"kubernetes\" in the namespace \"default\"; using "
+        "the Service instead");
     co_return;
   }
   auto found = servers_in(response->body);

@@ -25,11 +25,11 @@ struct ClientSettings {
   // One of the three: a file that is renewed while we run, a value of the Authorization header, or nothing.
   std::string token_file = {};
   std::string authorization = {};
-  std::set<unsigned> retriable_codes = {};  // beside 500, 503 and 504
-  // If set, the servers are asked directly and not through the service "kubernetes", whose address may lead to one that
-  // is gone. This TLS context checks their certificates against the authority alone, without the name.
+  std::set<unsigned> retriable_codes = {};  // in addition to 500, 503 and 504
+  // If set, the servers are asked directly and not through the service "kubernetes", whose address may lead to a server
+  // that is gone. This TLS context checks their certificates only against the CA, without the name.
   std::optional<net::RenewedTls> bypass = {};
-  Milliseconds user_timeout{0};  // of a connection on which nothing is confirmed; 0: the system's
+  Milliseconds user_timeout{0};  // TCP_USER_TIMEOUT; 0: the system's
 };
 
 struct Call {
@@ -37,21 +37,21 @@ struct Call {
   std::string path = {};  // below /api/v1, unless it begins with a slash
   std::string body = {};
   std::string type = "application/json";
-  // Repeat after a 403 too. For renewals: an API server that has just started may refuse what the next attempt is
-  // granted.
+  // Repeat after a 403 too. For renewals: an API server that has just started may refuse a request that it grants at
+  // the next attempt.
   bool repeats_forbidden = false;
 };
 
 struct Answer {
-  unsigned status = 0;  // below 300, or one that says something of the object: 404, 409, 410, 422
+  unsigned status = 0;  // below 300, or a status about the object: 404, 409, 410, 422
   std::string body = {};
   // An earlier answer was lost: what was asked for may have been done then.
   bool was_repeated = false;
   bool is_good() const { return status < 300; }
-  // Of a write: somebody else has changed, made or removed the object since it was read.
+  // For a write: somebody else has changed, created or removed the object since it was read.
   bool is_overtaken() const { return status == 409 || status == 404; }
 };
-// kRejected, for an answer whose status the caller has no use for.
+// kRejected, for an answer whose status the caller does not handle.
 StoreError refusal_of(const Answer& answer);
 
 // The API servers, out of the Endpoints of the service "kubernetes": the addresses of the first subset that has a TCP
@@ -62,14 +62,14 @@ class Client : public std::enable_shared_from_this<Client> {
  public:
   Client(boost::asio::any_io_executor executor, ClientSettings settings, Report report);
 
-  // Repeats the request until the deadline while it gets no answer, or a failure that may pass. kUnknown: it may have
-  // been carried out.
+  // Repeats the request until the deadline while it gets no answer, or a transient failure. kUnknown: it may have been
+  // carried out.
   AsyncResult<Answer> call(Call call, Deadline deadline);
   // Nothing: there is no object at that path.
   AsyncResult<std::optional<Object>> read_object(std::string path, Deadline deadline);
 
   // Runs a watch until it ends. Returns the status and, for a refusal, the reason; nothing if the watch broke off or
-  // fell silent.
+  // timed out.
   boost::asio::awaitable<std::optional<Answer>> watch(std::string path, net::OnChunk on_chunk,
                                                       Milliseconds connect_timeout, Milliseconds idle_timeout,
                                                       net::OnSilence on_silence);
@@ -83,7 +83,7 @@ class Client : public std::enable_shared_from_this<Client> {
   struct Failed {
     StoreError error;
     bool may_pass = false;
-    std::optional<Milliseconds> rest = {};  // that the server asks for
+    std::optional<Milliseconds> rest = {};  // the pause that the server asks for
   };
   using Attempt = std::expected<Answer, Failed>;
 
@@ -106,7 +106,7 @@ class Client : public std::enable_shared_from_this<Client> {
   std::string token_;
   std::optional<Clock::time_point> token_read_at_;
   const std::vector<net::TcpEndpoint> service_;  // asked last, for when all servers are gone
-  std::optional<Clock::time_point> looked_at_;   // for servers
+  std::optional<Clock::time_point> looked_at_;   // when the servers were last looked up
   bool is_looking_ = false;
   bool closed_ = false;
 };

@@ -14,8 +14,8 @@ namespace asio = boost::asio;
 namespace json = boost::json;
 
 StoreError another_leads(const Lock& lock) {
-  if (lock.leader.empty()) return {StoreFailure::kConflict, "the leader's lock is free"};
-  return {StoreFailure::kConflict, "the leader's lock belongs to " + lock.leader};
+  if (lock.leader.empty()) return {StoreFailure::kConflict, "the leader lock is not held by any member"};
+  return {StoreFailure::kConflict, "the leader lock belongs to " + lock.leader};
 }
 
 Lock lock_of(const std::optional<Object>& leader) {
@@ -85,10 +85,10 @@ AsyncResult<std::optional<Lock>> LeaseStore::prolong(SessionToken session, Membe
   if (!answer) co_return std::unexpected(while_renewing(answer.error()));
   if (!answer->is_good()) co_return std::nullopt;
   const auto object = object_in(answer->body);
-  if (!object) co_return failed(StoreFailure::kUnreachable, "the answer cannot be read");
+  if (!object) co_return failed(StoreFailure::kUnreachable, "could not parse the response from Kubernetes");
   const Lock lock = lock_in(*object);
   node_->lock.saw(lock);
-  // An agent that was restarted goes on with the session that it finds there.
+  // A restarted agent continues with the session that it finds in the lock.
   if (lock.ttl() && !node_->sessions.find(session)) {
     node_->sessions.set(session, {.ttl = *lock.ttl(), .term = object->version});
   }
@@ -98,7 +98,7 @@ AsyncResult<std::optional<Lock>> LeaseStore::prolong(SessionToken session, Membe
 AsyncResult<SessionGrant> LeaseStore::renew_lock(SessionToken session, MemberName me, Deadline deadline) {
   const auto prolonged = co_await prolong(session, me, deadline);
   if (!prolonged) co_return std::unexpected(prolonged.error());
-  // The grant is the ttl in the lock, because the others go by that. A lock without one is written anew below.
+  // The grant is the ttl in the lock, because the other nodes use that. A lock without a ttl is rewritten below.
   if (*prolonged && (*prolonged)->ttl()) {
     co_return SessionGrant{.session = session, .ttl_granted = *(*prolonged)->ttl()};
   }
@@ -157,7 +157,7 @@ AsyncResult<Revision> LeaseStore::acquire(SessionToken session, MemberName me, m
     const auto hold = co_await check_guards(guards, deadline);
     if (!hold) co_return std::unexpected(hold.error());
   } else if (lock.session == session.value) {
-    // Written by a request whose answer was lost, perhaps long ago: it counts from now on only if it is renewed now.
+    // The lock was written by a request whose answer was lost, perhaps long ago. It counts only if it is renewed now.
     const auto prolonged = co_await prolong(session, me, deadline);
     if (!prolonged) co_return std::unexpected(prolonged.error());
     const auto known = node_->sessions.find(session);
@@ -166,8 +166,8 @@ AsyncResult<Revision> LeaseStore::acquire(SessionToken session, MemberName me, m
   co_return co_await take(session, std::move(me), *leader, deadline, guards.replaces.has_value());
 }
 
-// No transaction spans two objects. Whoever acquired reads everything once more before it promotes, and decides anew
-// (docs/reference/invariants.md S4), so that a change right after this is seen too.
+// No transaction spans two objects. A node that has acquired the lock reads everything once more before it promotes,
+// and decides again (docs/reference/invariants.md S4), so that a change right after this check is seen too.
 AsyncResult<void> LeaseStore::check_guards(model::AcquireLease guards, Deadline deadline) {
   struct Guard {
     std::string object;
@@ -227,8 +227,8 @@ AsyncResult<Revision> LeaseStore::take(SessionToken session, MemberName me, std:
       node_->sessions.set_term(session, object->version);
       co_return Revision{object->version};
     }
-    // A change of other annotations leaves the lock as it was, so the write is tried again. Not so if the holder may be
-    // alive: it notes its promotion on this object, and then the guards must be checked anew.
+    // A change of other annotations leaves the lock as it was, so the write is tried again. The exception is a holder
+    // that may be alive: it records its promotion on this object, and then the guards must be checked again.
     if (holder_may_live || !lock.stands_as(watched)) co_return std::unexpected(another_leads(lock));
     seen = std::move(object);
   }

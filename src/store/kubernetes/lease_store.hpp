@@ -1,9 +1,9 @@
 // ports::LeaseStore over the lock that Patroni keeps on the leader's object.
 //
-// Kubernetes ends nothing by itself. Others take the lock when they have seen it stand still for its ttl; they then
-// write only if the object is the one that they have watched. So whoever holds it may count on it for a ttl from the
-// moment at which it sent the last renewal that was answered, and a renewal that arrives after another took over
-// changes nothing.
+// Kubernetes expires nothing automatically. Other nodes take the lock when they have seen it unchanged for its ttl, and
+// they write only if the object is still the one that they have watched. So the holder may count on the lock for a ttl
+// from the moment at which it sent the last renewal that was answered. A renewal that arrives after another node has
+// taken the lock changes nothing.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>

@@ -7,7 +7,7 @@ namespace matriarch::store::kubernetes {
 SessionToken Sessions::open(Milliseconds ttl) {
   std::random_device random;
   const std::uint64_t bits = (std::uint64_t{random()} << 32 | random()) >> 1;
-  const SessionToken session{static_cast<std::int64_t>(bits | 2)};  // 1 is whoever has none
+  const SessionToken session{static_cast<std::int64_t>(bits | 2)};  // 1 stands for a holder without a session
   set(session, {.ttl = ttl});
   return session;
 }

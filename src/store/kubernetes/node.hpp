@@ -24,16 +24,16 @@ class Sessions : public SessionTable<KnownSession> {
   void set_term(SessionToken session, std::int64_t term);
 };
 
-// A lock ends when nobody has renewed it for its ttl, by the clock of whoever watches it. The holder counts from the
-// moment at which it sent its last renewal, which is before anybody can have seen it: so it is never the last to know
-// (docs/reference/invariants.md S2).
+// A lock expires when it has not been renewed for its ttl, by the clock of the node that watches it. The holder counts
+// from the moment at which it sent its last renewal, which is before any other node can have seen that renewal. So the
+// lock always expires first for its holder (docs/reference/invariants.md S2).
 class LockWatch {
  public:
   explicit LockWatch(Milliseconds ttl) : ttl_(ttl) {}
   // The ttl to assume for a lock that names none.
   void set_ttl(Milliseconds ttl);
   void saw(const Lock& lock);
-  // When this lock runs out. Nothing if it is not the one that was seen last.
+  // When this lock expires. Nothing if it is not the one that was seen last.
   std::optional<Clock::time_point> end_of(const Lock& lock) const;
   bool has_run_out(const Lock& lock) const;
 

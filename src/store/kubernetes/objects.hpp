@@ -13,7 +13,7 @@
 
 namespace matriarch::store::kubernetes {
 
-inline constexpr std::size_t kLargestAnswer = 64u << 20;  // a list: others may have much below the same labels
+inline constexpr std::size_t kLargestAnswer = 64u << 20;  // for a list: other objects may have the same labels
 inline constexpr std::size_t kLargestEvent = 8u << 20;    // one object has 1.5 MiB at most
 
 using Texts = std::map<std::string, std::string, std::less<>>;
@@ -48,11 +48,11 @@ std::optional<List> list_in(std::string_view body);
 
 struct WatchEvent {
   enum class Kind {
-    kChanged,  // made or modified
+    kChanged,  // created or modified
     kDeleted,
-    kBookmark,  // nothing but a version, up to which all was told
-    kGone,      // the watch cannot go on from where it began: 410
-    kBroken,    // another error, or something that is no event
+    kBookmark,  // only a version, up to which everything was delivered
+    kGone,      // the watch cannot continue from where it began: 410
+    kBroken,    // another error, or something that is not an event
   };
   Kind kind = Kind::kBroken;
   Object object = {};
@@ -60,7 +60,8 @@ struct WatchEvent {
 };
 WatchEvent event_in(const boost::json::value& document);
 
-// Takes the pieces of a watch apart. After a false, which a piece that is no JSON gets, it is of no further use.
+// Splits the pieces of a watch into events. feed() returns false for a piece that is not JSON; after a false the reader
+// is unusable.
 class EventReader {
  public:
   using Take = std::function<bool(const WatchEvent&)>;  // false: no more
@@ -71,7 +72,8 @@ class EventReader {
   std::size_t size_ = 0;  // of the document under way
 };
 
-// "configmaps "x" is forbidden: ...", out of the Status that an error comes as; else the body's beginning.
+// The message of the Status object in an error response, such as "configmaps "x" is forbidden: ..."; otherwise the
+// beginning of the body.
 std::string message_in(std::string_view body);
 
 }  // namespace matriarch::store::kubernetes

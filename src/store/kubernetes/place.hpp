@@ -1,4 +1,4 @@
-// How a site keeps its cluster in Kubernetes: names, labels, and which kind of object. As Patroni's section has it.
+// How the user's cluster is kept in Kubernetes: names, labels, and the kind of object, as in Patroni's section.
 #pragma once
 
 #include <boost/json.hpp>
@@ -22,7 +22,7 @@ struct Place {
   std::string scope;        // "demo"
   std::string member = {};  // this node's Pod; empty for the command line
   std::string name_space = "default";
-  Texts labels = {};  // of all objects, and what they are found by
+  Texts labels = {};  // set on all objects, and used to find them
   std::string scope_label = "cluster-name";
   bool use_endpoints = false;
   // Of Endpoints: where the primary is reached.

@@ -27,7 +27,7 @@ const std::map<std::string_view, std::string_view> kBesideConfig{{layout::kRoste
                                                                  {layout::kBackups, "matriarch-backups"},
                                                                  {layout::kHarms, "matriarch-harms"}};
 
-// Ten years: beyond it the sum with a moment could overflow.
+// Ten years: adding more to a time point could overflow.
 constexpr std::int64_t kLongestTtl = 315'360'000;
 
 json::value number_or_text(const std::string& text) {
@@ -172,7 +172,7 @@ layout::Records records_in(const Object& object, const Names& names) {
   return records;
 }
 
-// A Pod is a member from the moment it says something of itself.
+// A Pod is a member from the moment it publishes its status.
 layout::Records member_in(const Object& pod) {
   layout::Records records;
   const auto* status = pod.annotation("status");

@@ -23,7 +23,8 @@ namespace matriarch::store::kubernetes {
 inline constexpr std::string_view kSession = "matriarch-session";
 inline constexpr std::string_view kBootstrap = "matriarch-bootstrap";
 inline constexpr std::string_view kClaimedTimeline = "matriarch-timeline";
-// The version that a write of P-sync replaced. Kubernetes keeps the version of an object in which nothing changes.
+// The version that a write of P-sync replaced. It is needed because Kubernetes keeps the version of an object in which
+// nothing changes.
 inline constexpr std::string_view kReplaces = "matriarch-replaces";
 
 struct Names {
@@ -38,9 +39,9 @@ struct Lock {
   std::string leader;  // empty: free
   std::string acquired, renewed, transitions;
   std::string ttl_text;
-  std::int64_t session = 0;  // 1 for a holder that names none, as Patroni
+  std::int64_t session = 0;  // 1 for a holder that names none, such as Patroni
   std::optional<std::chrono::milliseconds> ttl() const;
-  // Whether the annotations are equal by which other nodes judge that the lock was not renewed.
+  // Whether the annotations from which other nodes detect a renewal are equal.
   bool stands_as(const Lock& other) const;
 };
 Lock lock_in(const Object& leader);
@@ -49,8 +50,8 @@ Lock lock_in(const Object& leader);
 layout::Records records_in(const Object& object, const Names& names);
 layout::Records member_in(const Object& pod);
 
-// An empty `initialize` means that a bootstrap is under way. This says whose: it counts for as long as that Pod has
-// that session.
+// An empty `initialize` means that a bootstrap is under way. This says whose it is. The bootstrap counts for as long as
+// that Pod has that session.
 struct Bootstrap {
   std::string pod;
   std::int64_t session = 0;

@@ -1,4 +1,4 @@
-// The writes that Kubernetes takes, as requests. Pure.
+// Builds the write requests for Kubernetes. Pure.
 #pragma once
 
 #include <boost/json.hpp>

@@ -13,9 +13,9 @@ namespace {
 namespace asio = boost::asio;
 
 // Of Signpost.
-constexpr std::chrono::seconds kAttempt{5};  // also the rest after a refusal
+constexpr std::chrono::seconds kAttempt{5};  // also the pause after a refusal
 constexpr std::chrono::seconds kRest{1};
-// Others may remove a label or the Endpoints. The rights of such a node allow no watch, so it looks now and then.
+// Others may remove a label or the Endpoints. The permissions of such a node allow no watch, so it checks periodically.
 constexpr std::chrono::seconds kSignsLast{15};
 
 // Of RoleLabels.
@@ -44,7 +44,7 @@ Signpost::Signpost(asio::any_io_executor executor, ClientSettings settings, Plac
 void Signpost::follow(const model::Cluster& cluster) {
   const MemberName me(place_.member);
   const auto* member = cluster.find(me);
-  if (!member) return;  // it has not told of itself yet
+  if (!member) return;  // this member has not published its key yet
   const bool leads = cluster.is_led_by(me) && leads_();
   wanted_ = Sign{.labels = labels_of_member(*member, leads, place_), .leads = leads};
   if (leads) {
@@ -79,9 +79,10 @@ asio::awaitable<void> Signpost::catch_up() {
 
 // Logs the first failure, and the first success after it.
 void Signpost::tell(const StoreResult<void>& done) {
-  if (done && is_behind_) report_("the Pods are labelled by their roles again");
+  if (done && is_behind_) report_("the Pods' role labels are up to date again");
   if (!done && !is_behind_)
-    report_("the Pods cannot be labelled by their roles, and the cluster goes on without: " + done.error().what);
+    report_("could not update the Pods' role labels; the cluster keeps running, and the update will be retried: " +
+            done.error().what);
   is_behind_ = !done;
 }
 
@@ -128,8 +129,8 @@ AsyncResult<void> Signpost::label_own_pod(boost::json::object labels, Deadline d
   }
 }
 
-// A primary that was lost cannot remove its own label, so the new leader does. It goes by names, because the right to
-// list Pods cannot be limited to those of one cluster.
+// A primary that is down cannot remove its own label, so the new leader does. It gets the Pods by name, because the
+// permission to list Pods cannot be limited to those of one cluster.
 AsyncResult<void> Signpost::take_role_from(std::string name, Deadline deadline) {
   const Fields nobody{.labels = labels_of_member(model::Member{}, false, place_)};
   const std::string path = place_.path(Kind::kPods, name);
@@ -183,7 +184,7 @@ asio::awaitable<void> RoleLabels::catch_up() {
     auto call = change_of(place_.own_pod_path(), fields, 0);
     const auto answer = co_await client_->call(std::move(call), Clock::now() + kPatience);
     const bool may_pass = !answer && answer.error().failure != StoreFailure::kRejected && !client_->is_closed();
-    if (may_pass) {  // a server that asks for a longer pause than we have patience makes the call end at once
+    if (may_pass) {  // the call ends at once if the server asks for a pause that is longer than our timeout
       asio::steady_timer rest(client_->executor(), kBetweenAttempts);
       co_await rest.async_wait(asio::use_awaitable);
     } else if (fields.labels == wanted_) {

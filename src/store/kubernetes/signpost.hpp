@@ -35,8 +35,8 @@ class RoleLabels : public std::enable_shared_from_this<RoleLabels> {
   bool is_busy_ = false;
 };
 
-// Tells Kubernetes who leads, by the labels of the Pods and, where they are wanted, by Endpoints. Nothing waits for it:
-// while the API is away the cluster goes on, and the labels are corrected later.
+// Tells Kubernetes which member is the leader, through the labels of the Pods and, if configured, through Endpoints.
+// Nothing waits for it: while the API is unreachable the cluster keeps running, and the labels are corrected later.
 class Signpost : public std::enable_shared_from_this<Signpost> {
  public:
   // `leads` says whether this node holds the lease at this moment. It is asked before each write to another Pod or to
@@ -53,7 +53,7 @@ class Signpost : public std::enable_shared_from_this<Signpost> {
   struct Sign {
     boost::json::object labels;  // of this node's Pod
     bool leads = false;
-    std::set<std::string> others = {};  // the members whose Pods a leader looks at, the lost ones too
+    std::set<std::string> others = {};  // the members whose Pods a leader checks, including lost ones
     bool operator==(const Sign&) const = default;
   };
 

@@ -17,8 +17,8 @@ namespace asio = boost::asio;
 constexpr std::string_view kNoLeftover = "control-plane.alpha.kubernetes.io/leader";
 constexpr std::chrono::seconds kPatienceForService{10};
 
-// An existing service counts as success. A refusal is not tried again: the operator has made the service, or learns of
-// it from the log.
+// An existing service counts as success. A refused request is not retried: either the operator has created the service,
+// or the log tells them to.
 asio::awaitable<void> create_service(std::shared_ptr<Client> client, Call call, std::string name,
                                      std::shared_ptr<std::set<std::string>> asked_for) {
   const auto answer = co_await client->call(std::move(call), Clock::now() + kPatienceForService);
@@ -59,7 +59,7 @@ RecordStore::Rehearsed Store::rehearse_write(Milliseconds timeout) {
   co_return StoreResult<void>();
 }
 
-// What the members said of themselves is on their Pods, and goes with them.
+// The members' records are on their Pods, and disappear with the Pods.
 AsyncResult<void> Store::delete_cluster(Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   Call call{.method = "DELETE", .path = place_.list_path(Kind::kObjects)};
@@ -107,7 +107,7 @@ Fields Store::fields_of(const Change& change) const {
 
 StoreResult<Revision> Store::took_effect(Kind kind, const Change& change, const std::string& body) {
   const auto object = object_in(body);
-  if (!object) return failed(StoreFailure::kUnknown, "the answer to a write cannot be read");
+  if (!object) return failed(StoreFailure::kUnknown, "could not parse the response to a write");
   watcher_->cache().saw(kind, *object);
   watcher_->tell();
   const std::int64_t version = change.value ? version_of(change.name) : 0;
@@ -141,8 +141,8 @@ RecordStore::Written Store::write_member(Change change, Deadline deadline) {
   const auto answer = co_await client_->call(std::move(call), deadline);
   if (!answer) co_return std::unexpected(answer.error());
   if (answer->status == 404) {
-    const std::string what =
-        fmt::format("there is no Pod {} in namespace {}: a member has the name of its Pod", pod, place_.name_space);
+    const std::string what = fmt::format(
+        "there is no Pod {} in namespace {}: a member must have the same name as its Pod", pod, place_.name_space);
     client_->tell(what);
     co_return failed(StoreFailure::kRejected, what);
   }
@@ -150,13 +150,14 @@ RecordStore::Written Store::write_member(Change change, Deadline deadline) {
   const auto written = object_in(answer->body);
   for (const auto& [label, value] : place_.all_labels()) {
     if (!written || has_labels(*written, {{label, value}})) continue;
-    client_->tell(fmt::format("Pod {} lacks the label {}={}, so that nobody finds this member", pod, label, value));
+    client_->tell(fmt::format("Pod {} does not have the label {}={}, so the other members cannot find this member", pod,
+                              label, value));
   }
   if (!labels_ && pod == place_.member) labels_ = std::make_shared<RoleLabels>(client_, place_);
   co_return took_effect(Kind::kPods, change, answer->body);
 }
 
-// ---- what the leader alone writes ----------------------------------------------------------------------------------
+// ---- what only the leader writes -----------------------------------------------------------------------------------
 
 // Each renewal changes the version of the leader's object, and so may others' annotations. So the condition is the name
 // in the lock, not a version.
@@ -182,7 +183,7 @@ RecordStore::Written Store::write_as_leader(Change change, Deadline deadline) {
 // ---- everything else -----------------------------------------------------------------------------------------------
 
 // A change with an expected version is checked against one version of the object, and its write demands that version.
-// If the object has changed meanwhile, it is read again and the change is checked anew.
+// If the object has changed meanwhile, it is read again and the change is checked again.
 RecordStore::Written Store::write_object(Change change, Deadline deadline) {
   const std::string name = names_.of(change.name);
   const SessionToken session{change.session};
@@ -216,8 +217,8 @@ RecordStore::Written Store::write_object(Change change, Deadline deadline) {
   }
 }
 
-// Whether nobody else's bootstrap is under way in that state of the object. Marks this node's Pod before the claim is
-// made, so that whoever sees it finds its session alive.
+// Whether no other node's bootstrap is under way in that state of the object. Marks this node's Pod before the claim is
+// made, so that a node that sees the claim finds its session alive.
 AsyncResult<bool> Store::begin_bootstrap(std::optional<Object> config, SessionToken session, Deadline deadline) {
   // The claim only looks abandoned if the cache lags behind its Pod, so the Pod is read afresh.
   const auto begun = config ? bootstrap_in(*config) : std::nullopt;

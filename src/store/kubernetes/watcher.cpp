@@ -18,9 +18,9 @@ namespace asio = boost::asio;
 using namespace std::chrono_literals;
 
 constexpr Milliseconds kFirstPause = 20ms, kLongestPause = 1'000ms;
-// A watch that lived that long was a good one: the next follows it at once.
+// A watch that lasted this long was healthy, and the next one starts at once.
 constexpr Milliseconds kGoodLife = 1'000ms;
-// After this much silence the server has taken the watch, or the piece before was the last of its burst.
+// After this long without data, the server has accepted the watch, or the previous piece was the last of its burst.
 constexpr Milliseconds kFirstSilence = 20ms;
 // The server ends a watch then, so that its clients spread over all servers again.
 constexpr int kLongestWatch_s = 600;
@@ -109,8 +109,8 @@ asio::awaitable<void> Watcher::follow(Kind kind) {
   // An API server keeps its watches open even when the etcd behind it is gone. A list finds that out, because it has to
   // ask etcd.
   if (was_silent && kind == Kind::kObjects) watch.must_list = true;
-  if (was_silent || (end && end->is_good())) co_return;  // the next goes on where this one stood
-  // A store that comes back may have been set up anew, so everything is listed again. 410 only says that our version is
+  if (was_silent || (end && end->is_good())) co_return;  // the next watch continues from this one's version
+  // A store that comes back may have been recreated, so everything is listed again. 410 only says that our version is
   // too old: the connection is good.
   watch.must_list = true;
   const bool is_too_old = end && end->status == 410;
@@ -121,7 +121,7 @@ bool Watcher::take(Kind kind, const WatchEvent& event) {
   if (stopped_) return false;
   if (event.kind == WatchEvent::Kind::kGone) return false;
   if (event.kind == WatchEvent::Kind::kBroken) {
-    if (!event.error.empty()) client_->tell("a watch: " + event.error);
+    if (!event.error.empty()) client_->tell("watch failed: " + event.error);
     return false;
   }
   cache_.apply(kind, event);
@@ -167,14 +167,14 @@ AsyncResult<std::optional<Object>> Watcher::read_object(Kind kind, std::string n
   co_return object;
 }
 
-// ---- what others hear ----------------------------------------------------------------------------------------------
+// ---- notifying the subscriber --------------------------------------------------------------------------------------
 
 void Watcher::set_good(Kind kind, bool is_good) {
   watch_of(kind).is_good = is_good;
   tell();
 }
 
-// While the store is away nobody can renew the lock nor take it: what was seen last stays.
+// While the store is unreachable nobody can renew the lock or take it, so the lock that was seen last stays.
 void Watcher::tell() {
   if (stopped_) return;
   if (objects_.is_good) {

@@ -1,8 +1,8 @@
-// Keeps the cache up to date: of each kind one list, then a watch from its version on. Nothing is read on a timer.
+// Keeps the cache up to date: for each kind one list, then a watch from that list's version on. Nothing is read on a
+// timer.
 //
-// A watch that says nothing for two thirds of the silence bound is opened again from where it stood, so that a server
-// that hangs is noticed within the bound although it keeps its connections open. The renewals of whoever leads are
-// events.
+// A watch that delivers nothing for two thirds of the silence bound is reopened from its last version, so that a server
+// that hangs is noticed within the bound although it keeps its connections open. The leader's renewals are events.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -26,7 +26,7 @@ class Watcher : public std::enable_shared_from_this<Watcher> {
   void set_silence_bound(Milliseconds bound) { silence_bound_ = bound; }
   void on_change(std::function<void()> callback) { changed_ = std::move(callback); }
 
-  // The last complete view, even while the store is away.
+  // The last complete view, even while the store is unreachable.
   ClusterPtr snapshot() const { return snapshot_; }
   bool connected() const { return pods_.is_good && objects_.is_good; }
   Cache& cache() { return cache_; }
@@ -43,7 +43,7 @@ class Watcher : public std::enable_shared_from_this<Watcher> {
   struct Watch {
     boost::asio::steady_timer rest;  // between two attempts
     bool is_good = false;            // the server has accepted it, and it has not broken since
-    bool must_list = true;           // before it can go on
+    bool must_list = true;           // a list is needed before the watch can continue
   };
   Watch& watch_of(Kind kind) { return kind == Kind::kPods ? pods_ : objects_; }
 

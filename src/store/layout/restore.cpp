@@ -18,7 +18,7 @@ std::string value_in(const Keys& keys, const std::string& prefix, std::string_vi
 }
 
 // Whether the present keys are at least as new as the snapshot's. The timeline is compared first, because a failover
-// may lower the position. A store that was set up anew has no position until somebody has led, and counts as older.
+// may lower the position. A recreated store has no position until it has had a leader, and counts as older.
 bool is_no_older(const Keys& present, const Keys& snapshot, const std::string& prefix) {
   const auto claimed = [&](const Keys& keys) { return read_timeline(value_in(keys, prefix, kTimeline)); };
   const auto position = [&](const Keys& keys) { return read_status(value_in(keys, prefix, kStatus)).optime; };

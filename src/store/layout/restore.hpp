@@ -1,5 +1,5 @@
-// What a store is to hold after a snapshot of it was restored. PostgreSQL's data does not go back with the keys, so
-// those that say who has which WAL, and who may lead therefore, come from the side that is newer.
+// What a store should hold after a snapshot of it was restored. PostgreSQL's data does not go back with the keys. So
+// the keys that say which member has which WAL, and therefore which may be the primary, come from the newer side.
 #pragma once
 
 #include <map>

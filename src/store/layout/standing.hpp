@@ -1,4 +1,4 @@
-// What a failover goes by and GET /cluster leaves out, for those who judge a cluster through a member's API:
+// What a failover depends on and GET /cluster leaves out, for clients that check a cluster through a member's API:
 // {"members": {NAME: {...}}, "quorum": N, "offers_takeover": BOOL, "fenced": [NAME]}.
 #pragma once
 

@@ -53,12 +53,12 @@ asio::awaitable<net::NetResult<Greeting>> Connection::greet(Greeting mine) {
   frame += words;
   error_code code;
   co_await asio::async_write(*stream_, asio::buffer(frame), asio::redirect_error(asio::use_awaitable, code));
-  code = co_await read_frame(frame);  // also when that failed: a server that refuses us has said why
-  if (code) co_return std::unexpected(net::net_error("greeting ZooKeeper at " + server_, code));
+  code = co_await read_frame(frame);  // even if the write failed: a server that refuses us has said why
+  if (code) co_return std::unexpected(net::net_error("handshake with ZooKeeper at " + server_, code));
   auto theirs = greeting_in(frame);
   if (theirs) co_return std::move(*theirs);
   co_return std::unexpected(
-      NetError{.failure = NetFailure::kProtocol, .what = server_ + " does not answer as a ZooKeeper"});
+      NetError{.failure = NetFailure::kProtocol, .what = server_ + " does not speak the ZooKeeper protocol"});
 }
 
 asio::awaitable<std::optional<Answer>> Connection::exchange(Request request) {
@@ -91,7 +91,7 @@ void Connection::send(const Request& request, OnAnswer on_answer) {
   append_number(outgoing_, request.operation);
   outgoing_ += request.record;
   if (unanswered_.size() > kMostUnanswered || outgoing_.size() > kMostOutgoing)
-    return close(server_ + " takes no requests");
+    return close(server_ + " is not accepting requests");
   if (!std::exchange(is_writing_, true)) asio::co_spawn(stream_->get_executor(), write_frames(), asio::detached);
 }
 
@@ -144,14 +144,14 @@ asio::awaitable<void> Connection::read_frames() {
 
 void Connection::take(std::string_view bytes) {
   const auto frame = frame_in(bytes);
-  if (!frame) return close(server_ + " does not answer as a ZooKeeper");
+  if (!frame) return close(server_ + " does not speak the ZooKeeper protocol");
   if (frame->number == kEvent) {
     const std::string path = event_in(frame->answer.record);
     if (!path.empty() && listener_.on_event) listener_.on_event(path);
     return;
   }
   const auto asked = unanswered_.find(frame->number);
-  if (asked == unanswered_.end()) return close(server_ + " answers what was not asked");
+  if (asked == unanswered_.end()) return close(server_ + " sent a response that matches no request");
   const auto on_answer = std::move(asked->second);
   unanswered_.erase(asked);
   on_answer(&frame->answer);

@@ -1,4 +1,5 @@
-// A connection to one server: frames both ways, and each answer to its request. It ends once, for good.
+// A connection to one server: it sends and receives frames, and matches each answer to its request. Once closed, it is
+// never reopened.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -27,7 +28,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   // The first exchange. close() ends the wait for it.
   boost::asio::awaitable<net::NetResult<Greeting>> greet(Greeting mine);
-  // Between greet() and listen(): one request, and its answer. Nothing: the connection is of no more use.
+  // Between greet() and listen(): sends one request, and returns its answer. Nothing: the connection is unusable.
   boost::asio::awaitable<std::optional<Answer>> exchange(Request request);
   void listen(Listener listener);
 

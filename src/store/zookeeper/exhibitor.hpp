@@ -1,4 +1,4 @@
-// Exhibitor runs beside the servers of ZooKeeper, and tells where they all are.
+// Exhibitor runs next to the ZooKeeper servers, and reports their addresses.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>

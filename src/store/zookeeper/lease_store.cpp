@@ -40,7 +40,8 @@ LeaseStore::LeaseStore(asio::any_io_executor executor, ClientSettings settings, 
       settings_(std::move(settings)),
       sessions_(std::move(sessions)),
       report_(std::move(report)) {
-  // A restarted agent may write through it before its first renewal. It connects only when it is used.
+  // A restarted agent may write through the earlier session before its first renewal. The session connects only when it
+  // is used.
   if (sessions_->earlier().valid()) session_of(sessions_->earlier());
 }
 
@@ -90,7 +91,7 @@ void LeaseStore::forget(SessionToken token) {
   sessions_->forget(token);
 }
 
-// A lost answer leaves a session that nobody uses, which runs out by itself.
+// A lost answer leaves an unused session, which expires automatically.
 AsyncResult<SessionGrant> LeaseStore::open_session(Milliseconds ttl, Milliseconds timeout) {
   const auto session = start({.timeout = ttl});
   const auto ticket = co_await session->opened(Clock::now() + timeout);
@@ -180,7 +181,7 @@ AsyncResult<Revision> LeaseStore::acquire(SessionToken token, MemberName me, mod
   while (true) {
     Multi operations;
     if (guards.sync_revision || guards.failover_revision) {
-      // The server that answers the next questions may lag behind; after this it does not.
+      // The server that answers the next reads may lag behind; after this sync it does not.
       const auto caught_up = co_await session->call(sync(leader_), deadline);
       if (!caught_up) co_return std::unexpected(caught_up.error());
     }
@@ -205,19 +206,19 @@ AsyncResult<Revision> LeaseStore::acquire(SessionToken token, MemberName me, mod
     if (error.failure != StoreFailure::kConflict) co_return std::unexpected(error);
     const auto leader = co_await read_node(session, leader_, deadline);
     if (!leader) co_return std::unexpected(unknown_if(taken->was_repeated, leader.error()));
-    if (!*leader) co_return failed(StoreFailure::kConflict, "/sync or /failover changed meanwhile");
+    if (!*leader) co_return failed(StoreFailure::kConflict, "/sync or /failover was changed concurrently");
     if ((*leader)->value == me.text && (*leader)->stat.owner == token.value)
       co_return Revision{(*leader)->stat.modified};
     if ((*leader)->value == me.text) co_return co_await bind_own(session, std::move(me), deadline);
     if (!(*leader)->value.empty()) co_return std::unexpected(held_by(holder_of(*leader)));
-    // Somebody emptied it by hand. It goes, and whoever is first takes the key.
+    // Somebody emptied the key manually. It is removed, and the first node to create it again holds it.
     const auto cleared = co_await replace(session, me, is_empty, false, deadline);
     if (!cleared) co_return std::unexpected(cleared.error());
   }
 }
 
-// Between our read of the leader key and our write, its session may end and another node may create it anew, with the
-// same version number. ZooKeeper cannot compare more than that number. But it counts the nodes that are created below a
+// Between our read of the leader key and our write, its session may end and another node may recreate it, with the same
+// version number. ZooKeeper cannot compare more than that number. But it counts the nodes that are created below a
 // parent, and appends the count to the name of a numbered node. So we create a numbered node, read the key, and then,
 // in one transaction with the change, create another and remove it by the next number. If anything was created in
 // between, that name is wrong and the transaction fails. For the same reason a request that timed out and arrives late
@@ -273,7 +274,7 @@ AsyncResult<Revision> LeaseStore::take_from_fenced(std::shared_ptr<Session> sess
   const auto taken = co_await replace(session, me, is_that_key, true, deadline, guards.sync_revision);
   if (!taken) co_return std::unexpected(taken.error());
   if (*taken) co_return **taken;
-  co_return failed(StoreFailure::kConflict, "the leader key was written meanwhile");
+  co_return failed(StoreFailure::kConflict, "the leader key was changed concurrently");
 }
 
 AsyncResult<Revision> LeaseStore::bind_own(std::shared_ptr<Session> session, MemberName me, Deadline deadline) {

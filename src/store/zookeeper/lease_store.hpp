@@ -1,6 +1,6 @@
-// ports::LeaseStore over ZooKeeper's sessions: the lease is the leader key that vanishes with ours.
+// ports::LeaseStore over ZooKeeper's sessions: the lease is the leader key, which vanishes with our session.
 //
-// A session lasts the ttl, and its holder counts on half of it (session.cpp says why).
+// A session lasts the ttl, and its holder counts on half of that (session.cpp says why).
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -36,8 +36,9 @@ class LeaseStore final : public ports::LeaseStore {
   AsyncResult<std::optional<Node>> read_node(std::shared_ptr<Session> session, std::string path, Deadline deadline);
   AsyncResult<void> add_guard(std::shared_ptr<Session> session, Multi& operations, std::string name,
                               std::optional<Revision> wanted, Deadline deadline);
-  // Removes the leader key if `may_go` says so. With `by_ours`, creates it anew with our name under that session.
-  // `sync` is the version that /sync must have. Returns the new revision; nothing if there is no key, or it may not go.
+  // Removes the leader key if `may_go` says so. With `by_ours`, recreates it with our name under that session. `sync`
+  // is the version that /sync must have. Returns the new revision; nothing if there is no key, or it may not be
+  // removed.
   using MayGo = std::function<bool(const Node& leader, const MemberName& me)>;
   AsyncResult<std::optional<Revision>> replace(std::shared_ptr<Session> session, MemberName me, MayGo may_go,
                                                bool by_ours, Deadline deadline,

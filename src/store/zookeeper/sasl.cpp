@@ -94,7 +94,7 @@ class SaslLogin::Contexts {
   int fill_to(std::size_t wanted) {
     while (size() < wanted) {
       sasl_conn_t* made = nullptr;
-      // Every ZooKeeper goes by these two names.
+      // Every ZooKeeper server uses these two names.
       int code = sasl_library()->client_new("zookeeper", "zk-sasl-md5", nullptr, nullptr, callbacks_.data(), 0, &made);
       SaslContext context(made);
       const sasl_security_properties_t login_only{};  // ZooKeeper knows no security layer
@@ -152,7 +152,7 @@ class SaslLogin::Contexts {
   }
 
   void refill() {
-    fill_to(kAhead);  // after a failure the next login finds none, says so, and tries again
+    fill_to(kAhead);  // after a failure the next login finds no context, reports that, and retries
     const std::lock_guard guard(mutex_);
     is_filling_ = false;
   }
@@ -185,7 +185,7 @@ model::Result<std::shared_ptr<SaslLogin>> SaslLogin::make(const std::string& cre
   const int code = started == SASL_OK ? login->contexts_->fill_to(Contexts::kSessionsOfANode) : started;
   if (code == SASL_OK) return login;
   return std::unexpected(fmt::format(
-      "Cyrus SASL cannot do DIGEST-MD5 ({}): install its modules, on Debian libsasl2-modules, on RHEL cyrus-sasl-md5",
+      "Cyrus SASL does not support DIGEST-MD5 ({}): install libsasl2-modules on Debian, or cyrus-sasl-md5 on RHEL",
       sasl_library()->errstring(code, nullptr, nullptr)));
 }
 
@@ -193,7 +193,8 @@ model::Result<std::shared_ptr<SaslLogin>> SaslLogin::make(const std::string& cre
 AsyncResult<void> SaslLogin::log_in(std::shared_ptr<Connection> connection) {
   using enum ports::StoreFailure;
   const SaslContext context = contexts_->take();
-  if (!context) co_return sasl_failure(kUnreachable, "the library is not ready: does this host's own name resolve?");
+  if (!context)
+    co_return sasl_failure(kUnreachable, "the SASL library is not ready: check that this host's own name resolves");
   std::string token;
   for (bool is_first = true;; is_first = false) {
     Request request = sasl_step(token);
@@ -202,7 +203,8 @@ AsyncResult<void> SaslLogin::log_in(std::shared_ptr<Connection> connection) {
     if (answer->code != Code::kDone) co_return std::unexpected(error_of(answer->code, "logging in with SASL"));
     token = sasl_token_in(answer->record).value_or("");
     if (token.empty() && is_first)
-      co_return sasl_failure(kRejected, "ZooKeeper offers no DIGEST-MD5: see the section Server of its JAAS file");
+      co_return sasl_failure(kRejected,
+                             "ZooKeeper does not offer DIGEST-MD5: check the Server section of its JAAS file");
     if (token.empty()) co_return std::unexpected(error_of(Code::kAuthFailed, "logging in with SASL"));
     const int code = contexts_->step(context.get(), token);
     if (code == SASL_OK) co_return StoreResult<void>();

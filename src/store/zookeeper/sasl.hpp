@@ -20,7 +20,7 @@ class SaslLogin {
   SaslLogin& operator=(const SaslLogin&) = delete;
 
   // Call it right after the greeting, on any thread. Closing the connection ends the wait. kRejected: the operator has
-  // to mend something.
+  // to fix something.
   AsyncResult<void> log_in(std::shared_ptr<Connection> connection);
 
  private:

@@ -22,7 +22,7 @@ namespace asio = boost::asio;
 using namespace std::chrono_literals;
 
 constexpr Milliseconds kFirstRest = 20ms, kLongestRest = 1'000ms;
-// A connection that lasted that long was a good one.
+// A connection that lasted this long was healthy.
 constexpr Milliseconds kGoodWhile = 1'000ms;
 constexpr Milliseconds kRestWhenThrottled = 100ms;
 
@@ -37,7 +37,7 @@ struct Session::Attempt {
   void give_up() {
     is_over = true;
     connector.abort();
-    if (connection) connection->close("given up");
+    if (connection) connection->close("the connection attempt was abandoned");
   }
 };
 
@@ -68,7 +68,7 @@ Session::Session(asio::any_io_executor executor, ClientSettings settings, Kind k
   use(settings_.servers);
 }
 
-// In another order on each node, so that the servers share the work.
+// The order differs on each node, so that the servers share the work.
 void Session::use(const std::vector<net::TcpEndpoint>& endpoints) {
   servers_.clear();
   for (const auto& endpoint : endpoints) {
@@ -88,7 +88,7 @@ void Session::stop() {
   echo_.cancel();
   exhibitor_.close();
   if (attempt_) attempt_->give_up();
-  // The session of a lease is closed by its holder, or runs out.
+  // The session of a lease is closed by its holder, or expires.
   if (connection_) kind_ == Kind::kRecords ? connection_->say_goodbye() : connection_->close("closed");
   connection_.reset();
   wake();
@@ -121,7 +121,7 @@ void Session::refuse(std::string why) {
 
 StoreError Session::unreachable(bool may_be_done) const {
   return {may_be_done ? StoreFailure::kUnknown : StoreFailure::kUnreachable,
-          trouble_.empty() ? "no server of ZooKeeper has answered" : trouble_};
+          trouble_.empty() ? "no ZooKeeper server has responded" : trouble_};
 }
 
 // ---- connections ---------------------------------------------------------------------------------------------------
@@ -129,7 +129,7 @@ StoreError Session::unreachable(bool may_be_done) const {
 asio::awaitable<void> Session::find_servers() {
   const auto found = co_await exhibitor_.ask();
   if (found) use(*found);
-  if (!found && servers_.empty()) trouble_ = "no Exhibitor has answered";
+  if (!found && servers_.empty()) trouble_ = "no Exhibitor host has responded";
 }
 
 asio::awaitable<void> Session::run() {
@@ -165,7 +165,7 @@ asio::awaitable<void> Session::attach(const Server& server) {
   while (!attempt->is_over && Clock::now() < deadline) co_await wait_for_change(deadline);
   if (attempt->is_over) co_return;
   attempt->give_up();
-  trouble_ = fmt::format("ZooKeeper at {} does not answer", net::to_string(server.endpoint));
+  trouble_ = fmt::format("ZooKeeper at {} is unreachable", net::to_string(server.endpoint));
 }
 
 asio::awaitable<void> Session::greet(std::shared_ptr<Attempt> attempt, Server server, Deadline deadline) {
@@ -239,7 +239,7 @@ void Session::log_in_again() {
   }
 }
 
-// A session of the records begins anew, with the next connection.
+// A session of the records is replaced by a new one at the next connection.
 void Session::ended() {
   if (kind_ == Kind::kRecords) {
     ticket_ = {.timeout = ticket_.timeout};
@@ -258,7 +258,7 @@ asio::awaitable<void> Session::stay_in_touch(std::shared_ptr<Connection> connect
     if (is_stopped_) co_return;
     if (exhibitor_.is_due()) co_await find_servers();
     if (Clock::now() - connection->last_heard() > bound / 2) {
-      connection->close("ZooKeeper has said nothing for a while");
+      connection->close("the connection to ZooKeeper timed out");
     } else {
       connection->send(ping(), [](const Answer*) {});
     }
@@ -304,7 +304,7 @@ asio::awaitable<std::optional<Answer>> Session::ask(const Request& request, Dead
   }
   co_await waiting->timer.async_wait(asio::as_tuple(asio::use_awaitable));
   if (!waiting->is_over) {
-    connection->close("ZooKeeper did not answer in time");
+    connection->close("ZooKeeper did not respond in time");
     waiting->answer.reset();
   }
   if (waiting->answer && waiting->answer->code != Code::kThrottled) note(asked);
@@ -352,7 +352,7 @@ AsyncResult<Session::Committed> Session::commit(Multi operations, Deadline deadl
     committed.was_repeated = committed.was_repeated || answer->was_repeated;
     committed.zxid = answer->zxid;
     auto outcome = answer->code == Code::kDone ? outcome_in(answer->record) : Outcome{.code = answer->code};
-    if (!outcome) co_return failed(StoreFailure::kUnknown, "ZooKeeper's answer cannot be read");
+    if (!outcome) co_return failed(StoreFailure::kUnknown, "could not parse ZooKeeper's response");
     committed.outcome = std::move(*outcome);
     if (committed.outcome.code == Code::kSessionExpired) {
       if (connection_) connection_->close("the session has ended");
@@ -369,8 +369,8 @@ AsyncResult<Session::Committed> Session::commit(Multi operations, Deadline deadl
 AsyncResult<Session::Committed> Session::reach_leader(std::string path, Deadline deadline, std::string then_read) {
   auto committed = co_await commit(Multi().check(path), deadline, std::move(then_read));
   if (!committed) co_return committed;
-  // Whether there is such a node does not matter: the servers agree on that, too. Any other code may be one server's
-  // own.
+  // Whether the node exists does not matter, because the servers agree on that too. Any other code may come from a
+  // single server.
   const Code code = committed->outcome.code;
   if (code == Code::kDone || code == Code::kNoNode) co_return committed;
   co_return std::unexpected(error_of(code, "reading " + path));
@@ -378,16 +378,15 @@ AsyncResult<Session::Committed> Session::reach_leader(std::string path, Deadline
 
 // ---- how long a session lasts --------------------------------------------------------------------------------------
 //
-// The leader of the servers ends a session when it has not heard of it for as long as it lasts. It hears of it from the
-// server that we talk to, which tells it every half tick who has spoken. So an answer proves little: that server may be
-// cut off right after it, and what it had not told by then is never told. But a write that was answered proves that the
-// two were connected when it passed. Then the leader knows of all that its server had heard half a tick earlier, which
-// is at most a quarter of a session, as one lasts two ticks at least.
+// ZooKeeper's leader ends a session when it has not heard of the session for its timeout. It hears of it from the
+// server that we talk to, which reports every half tick which sessions were active. So an answer proves little: that
+// server may be cut off right afterwards, and what it had not reported by then is never reported. But an answered write
+// proves that the server and the leader were connected when the write passed. Then the leader knows of everything that
+// the server had heard half a tick earlier, which is at most a quarter of a session, as one lasts two ticks at least.
 //
-// So a renewal is a write, and a request that was answered between a half and a quarter of a session before it makes
-// its holder safe for half a session. To have one there is an echo after each renewal. Where there is none all the same
-// the session is taken to a new connection, for which the leader itself is asked.
-
+// So a renewal is a write, and a request that was answered between a half and a quarter of a session before the renewal
+// makes the holder safe for half a session. An echo after each renewal provides such a request. If there is none all
+// the same, the session moves to a new connection, for which the leader itself is asked.
 bool Session::is_known_to_the_leader(SinceBoot now) const {
   const auto lasts = ticket_.timeout;
   if (greeted_at_ >= now - lasts / 2) return true;
@@ -416,7 +415,7 @@ void Session::echo() {
 AsyncResult<std::optional<Node>> Session::renew(std::string path, Deadline deadline) {
   const auto self = shared_from_this();
   if (connection_ && !is_known_to_the_leader(net::boot_time()))
-    connection_->close("the session is taken to a new connection");
+    connection_->close("the session is moving to a new connection");
   auto committed = co_await reach_leader(path, deadline, path);
   if (!committed) co_return std::unexpected(while_renewing(committed.error()));
   echo();

@@ -1,8 +1,8 @@
-// A session: it outlives its connections, and is taken to another server where one is lost.
+// A session outlives its connections, and moves to another server when a connection is lost.
 //
-// There are two kinds. The session of the records keeps itself alive, and begins anew when it has ended: only watches
-// depend on it. The session of a lease lives only for as long as somebody renews it, because the leader key lives with
-// it.
+// There are two kinds. The session of the records keeps itself alive, and is replaced when it has ended, because only
+// watches depend on it. The session of a lease lives only for as long as somebody renews it, because the leader key
+// lives with it.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -23,7 +23,7 @@
 
 namespace matriarch::store::zookeeper {
 
-// What it takes to go on with a session, also in another process.
+// What is needed to resume a session, also in another process.
 struct Ticket {
   std::int64_t session = 0;
   std::string password = {};
@@ -53,7 +53,7 @@ class Session : public std::enable_shared_from_this<Session> {
   };
   // `then_read` is the path of a node to read right after the transaction. It is returned as `seen`.
   AsyncResult<Committed> commit(Multi operations, Deadline deadline, std::string then_read = {});
-  // A write that changes nothing. Success proves that it passed the leader of the servers.
+  // A write that changes nothing. Success proves that it passed through ZooKeeper's leader.
   AsyncResult<Committed> reach_leader(std::string path, Deadline deadline, std::string then_read = {});
   // Sends once, on the present connection, in order with earlier requests. Without a connection it does nothing.
   void send(const Request& request, Connection::OnAnswer on_answer);
@@ -72,7 +72,7 @@ class Session : public std::enable_shared_from_this<Session> {
   // Returns at the next wake() or at `until`. The caller checks its condition again in a loop.
   boost::asio::awaitable<void> wait_for_change(Deadline until);
   void wake();
-  // Logs a failure that only the operator can mend, and closes the connection. The next one tries again.
+  // Logs a failure that only the operator can fix, and closes the connection. The next connection tries again.
   void refuse(std::string why);
 
  private:

@@ -22,7 +22,8 @@ class Sessions : public SessionTable<std::shared_ptr<Session>> {
   void keep(const Ticket& ticket) const {
     if (keep_) keep_(ticket);
   }
-  // To go on with a session that is not in the table. Of any but the earlier one, only the number is known.
+  // The ticket to resume a session that is not in the table. For any session but the earlier one, only the number is
+  // known.
   Ticket ticket_of(SessionToken token) const {
     if (earlier_.session == token.value) return earlier_;
     return {.session = token.value, .timeout = std::chrono::seconds(10)};

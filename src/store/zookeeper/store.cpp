@@ -125,7 +125,7 @@ RecordStore::Written Store::make(Change change, Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   bool may_be_ours = false;
   for (int attempt = 0; attempt < kMostAttempts; ++attempt) {
-    // What we know may be old, or nothing yet.
+    // The view may be stale, or not loaded yet.
     if (attempt > 0 || !watcher_->view().is_loaded() || !may_be_made(change)) {
       const auto read = co_await watcher_->read(deadline);
       if (!read) co_return std::unexpected(unknown_if(may_be_ours, read.error()));
@@ -155,7 +155,8 @@ RecordStore::Written Store::make(Change change, Milliseconds timeout) {
       if (!made) co_return std::unexpected(made.error());
     }
   }
-  co_return failed(StoreFailure::kConflict, key(change.name) + " is written by others all the time");
+  co_return failed(StoreFailure::kConflict,
+                   key(change.name) + " could not be written, because other clients keep changing it");
 }
 
 Revision Store::took_effect(const Change& change, const Stat& stat) {
@@ -207,7 +208,7 @@ AsyncResult<void> Store::delete_cluster(Milliseconds timeout) {
       const StoreError error = error_of(removed->outcome.code, "deleting " + root);
       if (removed->outcome.code == Code::kDone) continue;
       if (error.failure != StoreFailure::kConflict) co_return std::unexpected(error);
-      break;  // somebody writes there still: look again
+      break;  // another client is still writing there: read again
     }
   }
 }

@@ -14,7 +14,7 @@ namespace matriarch::store::zookeeper {
 class Store final : public RecordStore {
  public:
   // `prefix` is model::Settings::key_prefix(), below the hosts' chroot; connected() turns false at most `silence_bound`
-  // after the last answer. `sessions`: those of the lease store, through which what vanishes with one is written.
+  // after the last answer. `sessions`: those of the lease store, through which ephemeral records are written.
   Store(boost::asio::any_io_executor executor, ClientSettings settings, std::string prefix, Milliseconds silence_bound,
         std::shared_ptr<Sessions> sessions, Report report = nullptr);
   ~Store() override { watcher_->stop(); }

@@ -59,8 +59,8 @@ void Watcher::ask(const std::string& name, const Request& request, std::function
   being_read_.insert(name);
   session_->send(request, [weak = weak_from_this(), name, take = std::move(take)](const Answer* answer) {
     const auto self = weak.lock();
-    if (!self || answer == nullptr) return;  // the next connection begins anew
-    // A node that we may not read must not pass for absent. Without it there is no view.
+    if (!self || answer == nullptr) return;  // the next connection starts over
+    // A node that we may not read must not be taken for absent. Without it there is no view.
     const bool is_readable = answer->code == Code::kDone || answer->code == Code::kNoNode;
     if (!is_readable) return self->session_->refuse(error_of(answer->code, "reading " + self->prefix_ + name).what);
     self->being_read_.erase(name);
@@ -101,7 +101,7 @@ void Watcher::list_members() {
 void Watcher::listed(const Answer& answer) {
   if (answer.code == Code::kNoNode) return look_for(kMembersNode);
   const auto names = children_in(answer.record);
-  if (!names) return session_->refuse("ZooKeeper's list of the members cannot be read");
+  if (!names) return session_->refuse("could not parse ZooKeeper's list of members");
   for (const auto& name : *names) {
     const std::string record = std::string(layout::kMembers) + name;
     if (!watched_.contains(record)) look_at(record);
@@ -154,7 +154,7 @@ void Watcher::publish(std::int64_t zxid) {
       view_.apply(event);
       newest = std::max(newest, event.kv.mod_revision);
     }
-    // A write of ours, on the lease's connection, may be ahead of what this one has yet to tell.
+    // A write of ours, on the lease's connection, may be ahead of events that this connection has yet to deliver.
     view_.advance(std::min(newest, zxid));
   } else {
     std::vector<KeyValue> records;
@@ -181,7 +181,7 @@ AsyncResult<ClusterPtr> Watcher::read(Deadline deadline) {
     while (session_->is_connected() && !(is_whole_ && being_read_.empty()) && Clock::now() < deadline)
       co_await session_->wait_for_change(deadline);
     if (is_whole_ && being_read_.empty()) co_return view_.snapshot();
-    if (Clock::now() >= deadline) co_return failed(StoreFailure::kUnreachable, "ZooKeeper did not answer in time");
+    if (Clock::now() >= deadline) co_return failed(StoreFailure::kUnreachable, "ZooKeeper did not respond in time");
   }
 }
 

@@ -101,7 +101,7 @@ std::string greeting(const Greeting& mine) {
   const std::string no_password(16, '\0');
   return Writer()
       .number(0)
-      .long_number(0)  // the newest change we know of: any server will do, for we ask it for the newest state ourselves
+      .long_number(0)  // the newest zxid seen: any server will do, because we sync with it ourselves
       .number(mine.timeout_ms)
       .long_number(mine.session)
       .text(mine.password.empty() ? no_password : mine.password)
@@ -248,31 +248,31 @@ StoreError error_of(Code code, std::string_view doing) {
     case Code::kSessionExpired:
       return error(StoreFailure::kLost, "the session has ended");
     case Code::kNoAuth:
-      return error(StoreFailure::kRejected, "ZooKeeper's access rules forbid it");
+      return error(StoreFailure::kRejected, "ZooKeeper's ACLs deny access");
     case Code::kAuthFailed:
-      return error(StoreFailure::kRejected, "ZooKeeper does not accept the credentials of auth_data");
+      return error(StoreFailure::kRejected, "ZooKeeper rejected the credentials in auth_data");
     case Code::kSaslRequired:
       return error(StoreFailure::kRejected,
-                   "ZooKeeper demands a login that it accepts: check auth_data (sasl: USER:PASSWORD)");
+                   "ZooKeeper requires SASL authentication: check auth_data (sasl: USER:PASSWORD)");
     case Code::kQuotaExceeded:
-      return error(StoreFailure::kRejected, "ZooKeeper's quota leaves no space");
+      return error(StoreFailure::kRejected, "ZooKeeper's quota is exceeded");
     case Code::kThrottled:
       return error(StoreFailure::kUnreachable, "ZooKeeper is overloaded and throttles requests");
     case Code::kSessionMoved:
-      return error(StoreFailure::kUnreachable, "the session is on another connection");
+      return error(StoreFailure::kUnreachable, "the session has moved to another connection");
     case Code::kNoNode:
-      return error(StoreFailure::kConflict, "there is no such node");
+      return error(StoreFailure::kConflict, "the znode does not exist");
     case Code::kBadVersion:
-      return error(StoreFailure::kConflict, "the node has another version");
+      return error(StoreFailure::kConflict, "the znode has a different version");
     case Code::kNodeExists:
-      return error(StoreFailure::kConflict, "the node exists");
+      return error(StoreFailure::kConflict, "the znode already exists");
     case Code::kNotEmpty:
-      return error(StoreFailure::kConflict, "the node has children");
+      return error(StoreFailure::kConflict, "the znode has children");
     case Code::kDone:
     case Code::kNotReached:
       break;
   }
-  return error(StoreFailure::kRejected, fmt::format("ZooKeeper's error {}", static_cast<std::int32_t>(code)));
+  return error(StoreFailure::kRejected, fmt::format("ZooKeeper error {}", static_cast<std::int32_t>(code)));
 }
 
 std::optional<std::int64_t> number_of(std::string_view path) {

@@ -1,5 +1,5 @@
-// ZooKeeper's messages (jute): big-endian numbers, and texts behind their length. Pure; reading is tolerant, so that
-// any bytes yield a value or nothing.
+// ZooKeeper's messages (jute): big-endian numbers, and length-prefixed texts. Pure; reading is tolerant, so that any
+// bytes yield a value or nothing.
 #pragma once
 
 #include <cstdint>
@@ -34,7 +34,7 @@ enum class Code : std::int32_t {
 
 struct Greeting {
   std::int32_t timeout_ms = 0;  // in an answer: 0 says that the session has ended
-  std::int64_t session = 0;     // 0: a new one, please
+  std::int64_t session = 0;     // 0 asks for a new session
   std::string password = {};
 };
 
@@ -47,7 +47,7 @@ struct AccessRule {
 using AccessRules = std::vector<AccessRule>;
 
 struct Stat {
-  std::int64_t created = 0, modified = 0;  // zxids: one row of numbers for all changes of the store
+  std::int64_t created = 0, modified = 0;  // zxids: one sequence for all changes of the store
   std::int32_t version = 0;                // of the value; begins again with a new node
   std::int64_t owner = 0;                  // the session with which it vanishes; 0: permanent
   bool operator==(const Stat&) const = default;
@@ -63,11 +63,11 @@ struct Request {
   std::int32_t operation = 0;
   std::string record = {};
   bool changes_something = false;
-  std::string then_read = {};  // a node that is asked for right after it, in the same row
+  std::string then_read = {};  // a node to read right after this request, on the same connection
 };
 
 struct Answer {
-  std::int64_t zxid = 0;  // everything up to that one was in force
+  std::int64_t zxid = 0;  // all changes up to this zxid had been applied
   Code code = Code::kDone;
   std::string record = {};
   // An earlier answer was lost: what was asked for may have been done then.
@@ -114,7 +114,7 @@ struct Frame {
 inline constexpr std::int32_t kEvent = -1, kPing = -2, kAuth = -4;
 std::optional<Frame> frame_in(std::string_view bytes);
 
-// The path of which a watch tells; empty where it tells of the session.
+// The path that a watch event is about; empty for an event about the session.
 std::string event_in(std::string_view record);
 std::optional<std::string> sasl_token_in(std::string_view record);
 std::optional<Node> node_in(std::string_view record);
