@@ -130,7 +130,7 @@ struct Work {
       world.at(world.now() + delay, kNobody, [commits, &source = model.source] { commits(source); });
       throw Failure("the connection to the source has broken");
     }
-    if (!commits(data)) throw Failure("a later step has been here");
+    if (!commits(data)) throw Failure("this step was superseded by a later step");
     if (side == Side::kSource) {
       model.source = data;
       co_return;

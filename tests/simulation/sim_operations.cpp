@@ -251,7 +251,7 @@ asio::awaitable<void> SimMember::pass(Milliseconds time) {
   } else if (step_goes_on_() || stage.world.random().chance(0.5)) {  // a short one may get to its end
     co_return;
   }
-  throw operations::Failure("it was ended halfway");
+  throw operations::Failure("the step was interrupted");
 }
 
 asio::awaitable<json::object> SimMember::run(json::object request, Watch watch) {

@@ -215,7 +215,7 @@ Done upgrade_primary(SimMember& member, json::object request) {
   const Disk& old = member.instance().disk();
   member.work().fresh.reset();
   if (member.instance().is_running() || old.position.lsn != arguments_in<UpgradeOrder>(request).checkpoint.value)
-    throw Failure("the primary has run again since it was stopped");
+    throw Failure("the primary has been started again since it was stopped");
   co_await takes(member, 1'000);
   Random& random = member.stage.world.random();
   if (random.chance(0.05)) throw Failure("pg_upgrade has failed");
@@ -234,12 +234,12 @@ Done upgrade_standby(SimMember& member, json::object request) {
   member.work().fresh.reset();
   co_await takes(member, 300);
   if (!old.clean_shutdown || !old.is_standby || old.position.lsn != order.checkpoint.value)
-    co_return encode(UpgradedStandby{"it has not stopped at the primary's last checkpoint"});
+    co_return encode(UpgradedStandby{"it did not stop at the primary's shutdown checkpoint"});
   const NodeId primary = names_of(member.stage).node_of(order.primary);
   const auto& catalogs = member.stage.operations->work[primary].fresh;
   if (!catalogs || member.stage.nodes[static_cast<std::size_t>(primary)]->member() == nullptr ||
       !member.stage.network.both_ways(member.node, primary))
-    throw Failure("the primary sends no catalogs");
+    throw Failure("could not fetch the catalogs from the primary");
   member.work().fresh = standby_at(member, catalogs->system_id, catalogs->position);
   co_return encode(UpgradedStandby());
 }
@@ -248,7 +248,7 @@ Done exchange(SimMember& member, json::object /*request*/) {
   co_await takes(member, 50);
   WorkDirectory& work = member.work();
   if (!work.former) {
-    if (!work.fresh) throw Failure("there is no new data");
+    if (!work.fresh) throw Failure("this member has no upgraded data");
     work.former = std::exchange(member.instance().disk(), *work.fresh);
     work.postmaster_at_exchange = member.instance().postmaster();
   }
@@ -265,7 +265,7 @@ Done undo_upgrade(SimMember& member, json::object /*request*/) {
   co_await takes(member, 100);
   WorkDirectory& work = member.work();
   if (work.former && (!member.is_held() || new_server_has_run(member.stage, member.node)))
-    throw Failure("the new server may have run here: the old data is of no use");
+    throw Failure("the new server may have run on this member, so the old data is no longer usable");
   if (auto former = std::exchange(work.former, std::nullopt)) member.instance().disk() = *former;
   if (member.is_held() && member.instance().process() != SimInstance::Process::kStopping)
     member.instance().stop_fast([] {});
@@ -275,7 +275,7 @@ Done undo_upgrade(SimMember& member, json::object /*request*/) {
 }
 
 Done copy_from_primary(SimMember& member, json::object /*request*/) {
-  if (member.instance().is_running()) throw Failure("a server runs on this member's data: stop it");
+  if (member.instance().is_running()) throw Failure("a server is running on this member's data directory: stop it");
   member.instance().disk() = {};
   co_await takes(member, 1'000);
   const auto& leader = member.stage.raft.cluster()->leader;
