@@ -32,11 +32,13 @@ TEST(TakeoverTime, TheDefaultBearsWhatTheManualSays) {
 
 TEST(TakeoverTime, FalseAlarmsShowWithTheirSeconds) {
   Facts facts = with_a_synchronous_standby();
-  EXPECT_EQ(takeover_time(facts, as_created()), "after 1.3 s of silence");
+  EXPECT_EQ(takeover_time(facts, as_created()), "after 1.3 s without a reply");
   facts.members[0].live.false_alarms = 1;
-  EXPECT_EQ(takeover_time(facts, as_created()), "after 2.4 s of silence, not 1.3 s, because of a recent false alarm");
+  EXPECT_EQ(takeover_time(facts, as_created()),
+            "after 2.4 s without a reply (raised from 1.3 s by a recent false alarm)");
   facts.members[0].live.false_alarms = 4;
-  EXPECT_EQ(takeover_time(facts, as_created()), "only after the ttl of 12 s: there were too many false alarms lately");
+  EXPECT_EQ(takeover_time(facts, as_created()),
+            "only after the lease expires (ttl 12 s), because there were too many recent false alarms");
 }
 
 TEST(TakeoverTime, OnlyUnplannedChangesDelayIt) {
@@ -44,9 +46,10 @@ TEST(TakeoverTime, OnlyUnplannedChangesDelayIt) {
   auto& lines = facts.cluster.history.emplace().lines;
   for (const std::uint32_t timeline : {1U, 2U, 3U})
     lines.push_back({.timeline = {timeline}, .timestamp = model::format_timestamp(facts.at - 1min)});
-  EXPECT_EQ(takeover_time(facts, as_created()), "only after the ttl of 12 s: the primary has failed too often lately");
+  EXPECT_EQ(takeover_time(facts, as_created()),
+            "only after the lease expires (ttl 12 s), because the primary has failed too often recently");
   facts.cluster.status.planned_ends = {model::Timeline{2}};
-  EXPECT_EQ(takeover_time(facts, as_created()), "after 1.3 s of silence");
+  EXPECT_EQ(takeover_time(facts, as_created()), "after 1.3 s without a reply");
 }
 
 }  // namespace

@@ -60,7 +60,7 @@ TEST(SetValue, ReadsYaml) {
   auto document = object("{}");
   EXPECT_EQ(set_value(document, "nothing").error(), "Invalid parameter setting nothing");
   EXPECT_FALSE(set_value(document, "a=[1"));
-  EXPECT_EQ(set_value(document, "caf\xE9=1").error(), "Invalid parameter setting: the name is not UTF-8");
+  EXPECT_EQ(set_value(document, "caf\xE9=1").error(), "Invalid parameter setting: the name is not valid UTF-8");
   EXPECT_FALSE(set_value(document, "\xFF\xFExy=1"));  // in a file this would be UTF-16
   EXPECT_TRUE(document.empty());
 }

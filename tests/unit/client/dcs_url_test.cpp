@@ -40,10 +40,10 @@ TEST(DcsUrl, ErrorsNameTheThing) {
   } const rows[] = {
       {"kubernetes://x", "Unknown dcs scheme: kubernetes"},
       {"raft://x", "Unknown dcs scheme: raft"},
-      {"etcd3://h:port", "Bad port in store address etcd3://h:port: port"},
-      {"h:99999", "Bad port in store address h:99999: 99999"},
-      {"etcd3://fe80::1", "Bad store address fe80::1: put an IPv6 address in brackets"},
-      {"etcd3://[fe80::1", "Bad store address [fe80::1: a bracket is not closed"},
+      {"etcd3://h:port", "Invalid port in store address etcd3://h:port: port"},
+      {"h:99999", "Invalid port in store address h:99999: 99999"},
+      {"etcd3://fe80::1", "Invalid store address fe80::1: put an IPv6 address in brackets"},
+      {"etcd3://[fe80::1", "Invalid store address [fe80::1: missing closing bracket"},
   };
   for (const auto& row : rows) {
     const auto url = parse_dcs_url(row.text);

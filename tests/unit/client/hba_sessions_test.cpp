@@ -21,7 +21,7 @@ std::string fate_of_session(const char* before, const char* after, const char* k
   const auto found =
       sessions_locked_out(two_members_with(key, {before}), two_members_with(key, {after}), {{"db1", {session}}});
   if (found.empty()) return "stays";
-  EXPECT_THAT(found.front().text, testing::StartsWith("pg_hba of db1, db2 "));
+  EXPECT_THAT(found.front().text, testing::StartsWith("pg_hba on db1, db2 "));
   return found.front().is_certain ? "is out" : "may be out";
 }
 

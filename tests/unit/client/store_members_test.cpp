@@ -17,10 +17,10 @@ TEST(StoreMembers, AreCountedAndTheSilentOnesNamed) {
   const auto members = read_store_status(object(kTwoOfThreeSilent));
   EXPECT_TRUE(members.answered);
   EXPECT_EQ(members.voters, 3u);
-  EXPECT_EQ(describe(members), "this node reaches no majority of the embedded store: 2 of its 3 voting members do not answer: b (h2:7400), h3:7400");
+  EXPECT_EQ(describe(members), "this node cannot reach a quorum of the embedded store: 2 of its 3 voting members are unreachable: b (h2:7400), h3:7400");
   EXPECT_THAT(members.silent_others, testing::ElementsAre("d (h4:7400)"));
-  EXPECT_EQ(describe(read_store_status(object(R"({"has_leader":true,"members":[]})"))), "the embedded store has a majority");
-  EXPECT_EQ(describe(read_store_status(object(R"({"obstacle":"nobody answers"})"))), "the store of this node is no member of a cluster yet: nobody answers");
+  EXPECT_EQ(describe(read_store_status(object(R"({"has_leader":true,"members":[]})"))), "the embedded store has a quorum");
+  EXPECT_EQ(describe(read_store_status(object(R"({"obstacle":"nobody answers"})"))), "this node's store has not joined a cluster yet: nobody answers");
   EXPECT_EQ(describe(StoreMembers{.error = "no socket"}), "no socket");
 }
 
@@ -36,7 +36,7 @@ TEST(StoreMembers, ALostMajorityIsSaidInOurWords) {
   model::Settings settings;
   settings.store = model::EmbeddedStoreSettings{};
   for (const char* what : {"etcdserver: no leader", "POST /v3/kv/range to 127.0.0.1:7401: timed out", "status code=503, (DCS is not accessible)"}) {
-    EXPECT_EQ(said_plainly(settings, what), "this node reaches no majority of it: see matriarch store status") << what;
+    EXPECT_EQ(said_plainly(settings, what), "this node cannot reach a quorum of the store: see matriarch store status") << what;
   }
   EXPECT_EQ(said_plainly(settings, "connection refused"), "connection refused");
   EXPECT_EQ(said_plainly(settings, "Connection refused", "its disk is full"), "its disk is full");

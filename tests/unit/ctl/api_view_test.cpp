@@ -93,9 +93,9 @@ TEST_F(ByApi, EverybodyMayLook) {
 
 TEST_F(ByApi, WhoChangesSomethingNeedsMore) {
   EXPECT_EQ(run({"switchover", "orders", "--force"}), 1);
-  EXPECT_THAT(desk_.out + desk_.err, HasSubstr("run this as root or postgres"));
+  EXPECT_THAT(desk_.out + desk_.err, HasSubstr("run this command as root or postgres"));
   EXPECT_EQ(run({"edit-config", "orders", "--force", "-s", "ttl=20"}), 1);
-  EXPECT_THAT(desk_.err, HasSubstr("name an admin in PATRONI_CTL_USERNAME"));
+  EXPECT_THAT(desk_.err, HasSubstr("set PATRONI_CTL_USERNAME and PATRONI_CTL_PASSWORD to an admin's"));
 }
 
 TEST_F(ByApi, ANameThatIsWrongGetsTheRightOne) {
@@ -112,7 +112,7 @@ TEST(Context, NamesTheClusterThatIsThere) {
     EXPECT_THAT(desk.err, HasSubstr("Warning: there is no cluster \"order\""));
   }
   EXPECT_EQ(desk.run({"restart", "order", "--force"}), 1);
-  EXPECT_THAT(desk.err, HasSubstr("there is no cluster \"order\" in etcd3. That of this configuration is \"orders\""));
+  EXPECT_THAT(desk.err, HasSubstr("there is no cluster \"order\" in etcd3. The configured cluster is \"orders\""));
   EXPECT_EQ(desk.run({"list"}), 0) << "one that has no member yet";
 }
 

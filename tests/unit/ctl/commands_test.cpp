@@ -70,7 +70,7 @@ TEST_F(Commands, HelpIsForPeople) {
   EXPECT_EQ(desk.run({}), 2);
   EXPECT_THAT(desk.out, HasSubstr("Commands:"));
   EXPECT_EQ(desk.run({"switchover", "--help"}), 0);
-  EXPECT_THAT(desk.out, StartsWith("Usage: patronictl switchover [OPTIONS] [CLUSTER_NAME]\n\n  Switchover to a replica\n\nOptions:\n"));
+  EXPECT_THAT(desk.out, StartsWith("Usage: patronictl switchover [OPTIONS] [CLUSTER_NAME]\n\n  Switch the primary role to a healthy standby, without losing commits\n\nOptions:\n"));
   EXPECT_THAT(desk.out, HasSubstr("--leader, --primary TEXT"));
 }
 
@@ -277,7 +277,7 @@ TEST_F(Commands, ASwitchoverWarnsIfTheNewLeaderIsGoneBeforeItsPromotion) {
     return response(200, "Successfully switched over to \"pg-b\"");
   };
   desk.run({"switchover", "--candidate", "pg-b", "--force"});
-  EXPECT_THAT(desk.err, StartsWith("Warning: no leader reports its promotion"));
+  EXPECT_THAT(desk.err, StartsWith("Warning: no member has completed its promotion"));
 }
 
 TEST_F(Commands, ASwitchoverWhoseLeaderIsLostBeforeItsPromotionIsNoSuccess) {
@@ -287,7 +287,7 @@ TEST_F(Commands, ASwitchoverWhoseLeaderIsLostBeforeItsPromotionIsNoSuccess) {
     return response(200, "Successfully switched over to \"pg-b\"");
   };
   EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--force", "--timeout", "0.2"}), 4);
-  EXPECT_THAT(desk.err, HasSubstr("no leader reports its promotion yet"));
+  EXPECT_THAT(desk.err, HasSubstr("no member has completed its promotion yet"));
 }
 
 TEST_F(Commands, ASwitchoverWhosePromotionIsNotSeenInTimeIsNoSuccess) {
@@ -297,7 +297,7 @@ TEST_F(Commands, ASwitchoverWhosePromotionIsNotSeenInTimeIsNoSuccess) {
     return response(200, "Successfully switched over to \"pg-b\"");
   };
   EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--force", "--timeout", "0.2"}), 4);
-  EXPECT_THAT(desk.err, HasSubstr("no leader reports its promotion yet"));
+  EXPECT_THAT(desk.err, HasSubstr("no member has completed its promotion yet"));
 }
 
 TEST_F(Commands, ASwitchoverWhoseCandidatePassesTheLeadOnSaysWhoLeads) {
@@ -315,7 +315,7 @@ TEST_F(Commands, ASwitchoverWhoseCandidatePassesTheLeadOnSaysWhoLeads) {
       return response(200, "Successfully switched over to \"pg-b\"");
     };
     EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--force"}), 1);
-    EXPECT_THAT(desk.err, HasSubstr(last + " leads, and not pg-b"));
+    EXPECT_THAT(desk.err, HasSubstr(last + " is the primary instead of pg-b"));
   }
 }
 
@@ -323,7 +323,7 @@ TEST_F(Commands, ARequestInTheStoreIsNoSuccessWhileTheOldLeaderLeads) {
   desk.program = "matriarch";
   desk.answer = [](const Call&) { return std::nullopt; };
   EXPECT_EQ(desk.run({"switchover", "--force"}), 1);
-  EXPECT_THAT(desk.err, HasSubstr("pg-a still leads"));
+  EXPECT_THAT(desk.err, HasSubstr("pg-a is still the primary"));
   desk.shelf.cluster.failover = model::FailoverKey{.leader = model::MemberName("pg-a")};
   EXPECT_EQ(desk.run({"switchover", "--force", "--timeout", "0.2"}), 4);
 }
@@ -344,9 +344,9 @@ TEST_F(Commands, NoSwitchoverIsScheduledToAMemberThatNeverBecomesSynchronous) {
   desk.shelf.cluster.members[model::MemberName("pg-d")].tags.custom["nosync"] = true;
   for (const char* option : {"--scheduled=+1h", "--dry-run"}) {
     EXPECT_EQ(desk.run({"switchover", "--force", "--candidate", "nœud", option}), 1);
-    EXPECT_THAT(desk.err, HasSubstr("nœud never becomes a synchronous standby: its name has characters"));
+    EXPECT_THAT(desk.err, HasSubstr("nœud cannot become a synchronous standby: its name contains characters"));
     EXPECT_EQ(desk.run({"switchover", "--force", "--candidate", "pg-d", option}), 1);
-    EXPECT_THAT(desk.err, HasSubstr("pg-d never becomes a synchronous standby: it is tagged nosync"));
+    EXPECT_THAT(desk.err, HasSubstr("pg-d cannot become a synchronous standby: it is tagged nosync"));
   }
   EXPECT_EQ(desk.run({"switchover", "--force", "--candidate", "pg-c", "--scheduled=+1h"}), 0) << desk.err;
 }
@@ -389,9 +389,9 @@ TEST_F(Commands, AFailoverInAPauseWarnsOfTheOldPrimary) {
   desk.shelf.cluster.leader.reset();
   desk.shelf.cluster.config->document["pause"] = true;
   desk.run({"failover", "orders", "--candidate", "pg-b"}, "n\n");
-  EXPECT_THAT(desk.err, HasSubstr("make sure that its PostgreSQL is off"));
+  EXPECT_THAT(desk.err, HasSubstr("make sure that the old primary's PostgreSQL is stopped"));
   desk.run({"why-no-leader", "orders"});
-  EXPECT_THAT(desk.out, HasSubstr("make sure that its PostgreSQL is off"));
+  EXPECT_THAT(desk.out, HasSubstr("make sure that the old primary's PostgreSQL is stopped"));
 }
 
 TEST_F(Commands, AFailoverWithoutLeaderIsRefusedBesideAPrimary) {
@@ -400,7 +400,7 @@ TEST_F(Commands, AFailoverWithoutLeaderIsRefusedBesideAPrimary) {
     return response(200, call.api_url == kA ? R"({"state":"running","role":"primary","xlog":{"location":5},"patroni":{}})" : "done");
   };
   EXPECT_EQ(desk.run({"failover", "orders", "--candidate", "pg-b", "--force"}), 1);
-  EXPECT_THAT(desk.err, HasSubstr("pg-a answers, and runs as a primary"));
+  EXPECT_THAT(desk.err, HasSubstr("pg-a is running as a primary"));
   EXPECT_THAT(desk.calls, testing::Each(StartsWith("GET ")));
   EXPECT_EQ(desk.run({"failover", "orders", "--candidate", "pg-b", "--force", "--risk-two-primaries"}), 0);
 }
@@ -499,7 +499,7 @@ TEST_F(Commands, ARestartThatFailsIsNotRepeatedOnTheOthers) {
   desk.answer = [](const Call&) { return response(503, "restart failed"); };
   EXPECT_EQ(desk.run({"restart", "orders", "--force"}), 0);
   EXPECT_THAT(desk.calls, ElementsAre("POST " + kB + " restart {}"));
-  EXPECT_THAT(desk.out, HasSubstr("Stopped here: pg-b did not come back, and pg-c, pg-d, pg-a would be next. `why pg-b` tells the cause"));
+  EXPECT_THAT(desk.out, HasSubstr("Stopped: pg-b did not come back up, so these members were not restarted: pg-c, pg-d, pg-a. Run `why pg-b` to find the cause"));
   desk.calls.clear();
   desk.answer = [](const Call&) { return response(503, "restart conditions are not satisfied"); };
   EXPECT_EQ(desk.run({"restart", "orders", "--force"}), 0);
@@ -585,7 +585,7 @@ TEST_F(Commands, TellsACopyThatFailed) {
     return response(200, call.endpoint == "patroni" ? R"({"patroni":{},"matriarch":{},"state":"running"})" : "{}");
   };
   EXPECT_EQ(desk.run({"reinit", "orders", "pg-b", "--force", "--wait"}), 0) << "a refusal is 0 for Patroni's tool; " << desk.err;
-  EXPECT_THAT(desk.out, EndsWith("Failed: reinitialize on pg-b: the copy failed: no backup today\\x1b[2J\n"));
+  EXPECT_THAT(desk.out, EndsWith("Failed: reinitialize on pg-b: the base backup failed: no backup today\\x1b[2J\n"));
 }
 
 TEST_F(Commands, OffersToCancelWhatIsInTheWayOfAReinit) {
@@ -598,11 +598,11 @@ TEST_F(Commands, OffersToCancelWhatIsInTheWayOfAReinit) {
 TEST_F(Commands, ReadsNoInputBeyondItsLimit) {
   const std::string flood(2u << 20, 'x');
   const std::pair<std::vector<std::string>, const char*> rows[] = {
-      {{"edit-config", "--apply", "/dev/zero"}, "/dev/zero is longer than the 1 MiB"},
-      {{"edit-config", "--replace", "-"}, "standard input is longer than the 1 MiB"},
+      {{"edit-config", "--apply", "/dev/zero"}, "/dev/zero exceeds this command's input limit of 1 MiB"},
+      {{"edit-config", "--replace", "-"}, "standard input exceeds this command's input limit of 1 MiB"},
       {{"edit-config", "--apply", "/"}, "cannot read /: Is a directory"},
-      {{"query", "--file", "/dev/zero"}, "/dev/zero is longer than the 64 MiB"},
-      {{"remove", "orders"}, "longer than 64 KiB"},
+      {{"query", "--file", "/dev/zero"}, "/dev/zero exceeds this command's input limit of 64 MiB"},
+      {{"remove", "orders"}, "exceeds 64 KiB"},
   };
   for (const auto& [words, error] : rows) {
     EXPECT_EQ(desk.run(words, flood), 1) << error;
@@ -683,7 +683,7 @@ TEST_F(Commands, APauseIsGivenAnotherEndAndReason) {
 
 TEST_F(Commands, AReasonIsTextOfOneLine) {
   EXPECT_EQ(desk.run({"pause", "--reason", "M\xFCller"}), 2);
-  EXPECT_THAT(desk.err, HasSubstr("'--reason': it is not UTF-8"));
+  EXPECT_THAT(desk.err, HasSubstr("'--reason': it is not valid UTF-8"));
   EXPECT_THAT(to_text(model::MaintenanceNote{.reason = "x\ndb2: in maintenance"}), ::testing::Not(HasSubstr("\n")));
 }
 
@@ -822,7 +822,7 @@ TEST_F(Commands, AMistypedCommandHasANearestOne) {
 TEST_F(Commands, RulesArePrinted) {
   desk.environment.clear();
   EXPECT_EQ(desk.run({"rules"}), 0) << "needs no cluster";
-  EXPECT_THAT(desk.out, HasSubstr("verdict (the first row that holds)"));
+  EXPECT_THAT(desk.out, HasSubstr("verdicts (the first rule that applies decides)"));
   EXPECT_EQ(desk.run({"rules", "--markdown"}), 0);
   EXPECT_THAT(desk.out, HasSubstr("| --- | --- |"));
 }
@@ -838,9 +838,9 @@ TEST_F(Commands, WhyShowsWhatMembersDecided) {
     return response(200, R"({"lease":{"held":true,"term":5,"margin_seconds":1.5},"store":{"ok":true,"leader":"pg-a"},"postgres":{"state":"running","role":"primary","timeline":8}})");
   };
   EXPECT_EQ(desk.run({"why"}), 0);
-  EXPECT_THAT(desk.out, StartsWith("pg-a  serve  (table leader, for 2 min)\n  says     no action\n"
-                                   "  because  lease held (term 5), valid for 1.5 s more; store ok, leader there: pg-a; PostgreSQL running as primary, timeline 8\n  before   2030-03-04 10:50:27.500 UTC  promote "));
-  EXPECT_THAT(desk.out, HasSubstr("pg-b  does not answer: connection refused\n"));
+  EXPECT_THAT(desk.out, StartsWith("pg-a  serve  (rule table leader, for 2 min)\n  says     no action\n"
+                                   "  because  lease held (term 5), valid for another 1.5 s; store ok, leader in the store: pg-a; PostgreSQL running as primary, timeline 8\n  before   2030-03-04 10:50:27.500 UTC  promote "));
+  EXPECT_THAT(desk.out, HasSubstr("pg-b  does not respond: connection refused\n"));
   EXPECT_THAT(desk.out, HasSubstr("pg-c  is a Patroni node, which does not record its decisions: running, role replica\n"));
   EXPECT_EQ(desk.run({"why", "nobody"}), 1);
   EXPECT_EQ(desk.err, "Error: nobody is not a member of orders\n");
@@ -853,13 +853,13 @@ TEST_F(Commands, WhyNoLeaderKnowsALeaderThatIsGone) {
     return response(200, R"({"state":"running","role":"replica","patroni":{"version":"4.1.4"},"xlog":{"received_location":7012876328,"replayed_location":7012876328}})");
   };
   EXPECT_EQ(desk.run({"why-no-leader"}), 2) << desk.err;
-  EXPECT_THAT(desk.out, StartsWith("pg-a holds the leader key of orders, but does not answer. Nobody else may lead before that key ends"));
+  EXPECT_THAT(desk.out, StartsWith("pg-a holds the leader lock of orders, but does not respond. No other member can be promoted until the lock expires"));
   desk.answer = [](const Call& call) -> std::optional<net::HttpResponse> {
     if (call.api_url != kA) return std::nullopt;
     return response(200, R"({"state":"running","role":"primary","patroni":{"version":"4.1.4"},"xlog":{"location":7012876328}})");
   };
   EXPECT_EQ(desk.run({"why-no-leader"}), 0) << desk.err;
-  EXPECT_THAT(desk.out, StartsWith("pg-a leads orders.\n"));
+  EXPECT_THAT(desk.out, StartsWith("pg-a is the leader of orders.\n"));
 }
 
 TEST_F(Commands, WithoutAMajorityThisNodeExplains) {
@@ -876,11 +876,11 @@ TEST_F(Commands, WithoutAMajorityThisNodeExplains) {
     return response(200, R"({"verdict":{"rule":"store-unreachable","says":"DCS is not accessible"}})");
   };
   EXPECT_EQ(desk.run({"why"}), 0) << desk.err;
-  EXPECT_THAT(desk.err, HasSubstr("(this node reaches no majority of it: see matriarch store status)"));
-  EXPECT_THAT(desk.err, HasSubstr("1 of its 2 voting members does not answer: pg-b (h2:7400)"));
+  EXPECT_THAT(desk.err, HasSubstr("(this node cannot reach a quorum of the store: see matriarch store status)"));
+  EXPECT_THAT(desk.err, HasSubstr("1 of its 2 voting members is unreachable: pg-b (h2:7400)"));
   EXPECT_THAT(desk.out, StartsWith("pg-a  store-unreachable"));
   EXPECT_EQ(desk.run({"why-no-leader"}), 2) << desk.err;
-  EXPECT_THAT(desk.out, AllOf(HasSubstr("no majority"), HasSubstr("pg-b (h2:7400)"), HasSubstr("matriarch store status"), HasSubstr("pg-a  says store-unreachable")));
+  EXPECT_THAT(desk.out, AllOf(HasSubstr("cannot reach a quorum"), HasSubstr("pg-b (h2:7400)"), HasSubstr("matriarch store status"), HasSubstr("pg-a  rule store-unreachable")));
   // What is suggested finds the same cluster.
   const std::string file = testing::TempDir() + "node a.yml";
   std::ofstream(file) << "name: pg-a\n";
@@ -896,7 +896,7 @@ TEST_F(Commands, WithoutAConfigurationItSaysWhereItLooked) {
   desk.program = "matriarch";
   desk.environment = {{"HOME", "/nonexistent"}};
   EXPECT_EQ(desk.run({"list"}), 1);
-  EXPECT_THAT(desk.err, StartsWith("Error: Config is empty. Name a file with -c FILE"));
+  EXPECT_THAT(desk.err, StartsWith("Error: Config is empty. Specify a file with -c FILE"));
   EXPECT_THAT(desk.err, AllOf(HasSubstr("/nonexistent/.config/matriarch/matriarch.yaml"), HasSubstr("/etc/matriarch/matriarch.yaml")));
   EXPECT_EQ(desk.run({"-c", "/nonexistent.yml", "list"}), 1);
   EXPECT_THAT(desk.err, HasSubstr("No such file or directory (user "));

@@ -139,7 +139,7 @@ TEST(Dsn, JdbcGetsALimitOnlyIfItIsNamed) {
   Desk desk;
   EXPECT_EQ(desk.run({"dsn", "--for", "jdbc"}), 0);
   EXPECT_THAT(desk.out, Not(HasSubstr("socketTimeout")));
-  EXPECT_THAT(desk.err, HasSubstr("whose host is lost can hang for 2 hours"));
+  EXPECT_THAT(desk.err, HasSubstr("host fails, a statement can hang for 2 hours"));
   EXPECT_EQ(desk.run({"dsn", "--for", "jdbc", "--query-limit", "2min"}), 0);
   EXPECT_THAT(desk.out, HasSubstr("&socketTimeout=120&"));
   EXPECT_EQ(desk.err, "");
@@ -150,7 +150,7 @@ TEST(Dsn, JdbcGetsALimitOnlyIfItIsNamed) {
 TEST(Dsn, NodeIsRefusedAListOfMembers) {
   Desk desk;
   EXPECT_EQ(desk.run({"dsn", "--for", "node"}), 1);
-  EXPECT_THAT(desk.err, HasSubstr("takes one address"));
+  EXPECT_THAT(desk.err, HasSubstr("accepts only one address"));
   EXPECT_EQ(desk.run({"dsn", "--for", "node", "-m", "pg-d", "--user", "a@b", "--database", "shop", "--ca-file", "/ca"}),
             0);
   EXPECT_EQ(desk.out, "postgresql://a%40b@192.0.2.14:5432/shop?sslmode=verify-full&sslrootcert=/ca\n");

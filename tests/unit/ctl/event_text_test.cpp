@@ -46,14 +46,14 @@ TEST(EventText, APrimaryThatFindsItsLeaseAfterABootHasACauseToo) {
 TEST(EventText, TheCauseIsOfThisChangeThoughClocksDiffer) {
   const char* crash = R"({"cause": "it crashed"})";
   for (const char* time : {"02:59:59", "03:00:02"}) {
-    EXPECT_EQ(cause_among({event_at(time, "a", "stepping_down", crash)}), "a gave up the lead because it crashed");
+    EXPECT_EQ(cause_among({event_at(time, "a", "stepping_down", crash)}), "a stepped down because it crashed");
     EXPECT_EQ(cause_among({event_at(time, "a", "handover_requested", R"({"by": "anna"})")}, "switchover"),
               "switchover by anna");
   }
   EXPECT_EQ(cause_among({event_at("01:00:00", "a", "stepping_down", crash), event_at("01:00:09", "a", "leading")}),
-            "the host of a went silent");
+            "the host of a became unreachable");
   EXPECT_EQ(cause_among({event_at("03:00:02", "a", "stepping_down", R"({"cause": "b leads", "fenced": true})")}),
-            "the host of a went silent");
+            "the host of a became unreachable");
   EXPECT_EQ(cause_among({event_at("01:00:00", "a", "handover_requested", R"({"by": "anna"})")}, "failover"),
             "manual failover");
   EXPECT_EQ(cause_among({event_at("01:00:00", "a", "handover_requested",

@@ -108,7 +108,7 @@ TEST_F(Generate, AnAddressThatIsNoneIsLeftOut) {
   add_member(desk.shelf.cluster, "new", R"({"state":"creating replica"})");
   EXPECT_THAT(made({"haproxy"}), Not(HasSubstr("1.2.3.4")));
   EXPECT_THAT(desk.err,
-              AllOf(HasSubstr("Warning: evil is left out"), HasSubstr("Warning: new is left out: it has not told")));
+              AllOf(HasSubstr("Warning: evil is omitted"), HasSubstr("Warning: new is omitted: it has not published")));
 }
 
 TEST_F(Generate, PgbouncerGoesToWhoeverTakesWrites) {
@@ -116,7 +116,8 @@ TEST_F(Generate, PgbouncerGoesToWhoeverTakesWrites) {
   EXPECT_THAT(made({"pgbouncer", "--database", "app"}),
               HasSubstr("app = host=192.0.2.11 port=5432 dbname=app\napp_ro = port=1\n"
                         "app_ro = host=192.0.2.12 port=5432 dbname=app\n"));
-  EXPECT_THAT(refused({"pgbouncer", "--database", "a b"}), HasSubstr("PgBouncer has no way to write 'a b'"));
+  EXPECT_THAT(refused({"pgbouncer", "--database", "a b"}),
+              HasSubstr("'a b' cannot be written in PgBouncer's configuration"));
   for (const unsigned status : {200U, 503U}) {  // everybody leads, or nobody does
     desk.answer = [=](const Call&) { return net::HttpResponse{.status = status}; };
     EXPECT_THAT(refused({"pgbouncer"}), HasSubstr("matriarch why-no-leader"));
@@ -128,7 +129,7 @@ TEST_F(Generate, NoRouterLetsInAnAddressThatPgHbaKeepsOut) {
   EXPECT_THAT(made({"haproxy"}), testing::ContainsRegex(R"(int\(0\)[^{]*\{[^{]*\{ src 198.51.100.7/32 \})"));
   EXPECT_THAT(refused({"pgbouncer"}), HasSubstr("any user from 198.51.100.7/32"));
   addresses = R"("host all all 198.51.100.0/24 md5")";
-  EXPECT_THAT(refused({"pgbouncer"}), HasSubstr("a host that no line admits"));
+  EXPECT_THAT(refused({"pgbouncer"}), HasSubstr("a host that no pg_hba line admits"));
   made({"pgbouncer", "--risk-bypassing-hba"});
   made({"pgbouncer", "--listen", "127.0.0.1"});
 }
@@ -167,21 +168,22 @@ TEST_F(Generate, MembersCanStandInFiles) {
                          "postgresql: {listen: '0.0.0.0:5433', connect_address: 'h2:5433', data_dir: /x}\n");
   EXPECT_THAT(made({"haproxy", "--from", answer, "--from", node, "--clients", "10.0.0.0/8"}),
               AllOf(HasSubstr("server a h1"), HasSubstr("server b h2:5433 ")));
-  EXPECT_THAT(refused({"haproxy", "--from", file("other.yml", "a: 1\n")}), HasSubstr("neither what a member answers"));
-  EXPECT_THAT(refused({"haproxy", "--from", answer}), HasSubstr("name the clients with --clients"));
+  EXPECT_THAT(refused({"haproxy", "--from", file("other.yml", "a: 1\n")}),
+              HasSubstr("neither a response to GET /cluster"));
+  EXPECT_THAT(refused({"haproxy", "--from", answer}), HasSubstr("list the clients with --clients"));
   EXPECT_THAT(desk.calls, IsEmpty());
 }
 
 TEST_F(Generate, AFileIsWrittenWhenItsTextHasChanged) {
   const std::string path = directory / "haproxy.cfg", told = directory / "told";
   const std::vector<std::string> words{"haproxy", "--output", path, "--reload", "echo x >> " + told};
-  EXPECT_THAT(made(words), HasSubstr("is written"));
-  EXPECT_THAT(made(words), HasSubstr("needs no change"));
+  EXPECT_THAT(made(words), HasSubstr("was written"));
+  EXPECT_THAT(made(words), HasSubstr("is up to date"));
   EXPECT_EQ(content(told), "x\n");
   EXPECT_THAT(content(path), HasSubstr("server pg-a"));
   desk.shelf.cluster.members.erase(model::MemberName("pg-d"));
   EXPECT_THAT(refused({"haproxy", "--output", path, "--reload", "exit 3"}),
-              HasSubstr("is written, but `exit 3` failed: exited with code 3"));
+              HasSubstr("was written, but `exit 3` failed: exited with code 3"));
   EXPECT_THAT(refused({"haproxy", "--output", "/nonexistent/x"}), HasSubstr("No such file or directory"));
 }
 
@@ -197,7 +199,7 @@ TEST_F(Generate, AFileKeepsItsOwnerItsModeAndItsLink) {
   EXPECT_EQ(status.st_uid, owner);
   EXPECT_EQ(status.st_mode & ACCESSPERMS, 0640U);
   EXPECT_THAT(content(path), HasSubstr("server pg-a"));
-  EXPECT_THAT(refused({"haproxy", "--output", directory}), HasSubstr("is no regular file"));
+  EXPECT_THAT(refused({"haproxy", "--output", directory}), HasSubstr("is not a regular file"));
 }
 
 TEST_F(Generate, HaproxyTakesIpv6) {
@@ -209,11 +211,11 @@ TEST_F(Generate, HaproxyTakesIpv6) {
 }
 
 TEST_F(Generate, AnOptionWithoutEffectIsAnError) {
-  EXPECT_THAT(refused({"haproxy", "--database", "x"}), HasSubstr("'--database' has no meaning for haproxy"));
-  EXPECT_THAT(refused({"pgpool", "--output", "/x", "--follow"}), HasSubstr("'--follow' has no meaning for pgpool"));
-  EXPECT_THAT(refused({"haproxy", "--follow"}), HasSubstr("needs '--output FILE'"));
+  EXPECT_THAT(refused({"haproxy", "--database", "x"}), HasSubstr("'--database' does not apply to haproxy"));
+  EXPECT_THAT(refused({"pgpool", "--output", "/x", "--follow"}), HasSubstr("'--follow' does not apply to pgpool"));
+  EXPECT_THAT(refused({"haproxy", "--follow"}), HasSubstr("requires '--output FILE'"));
   EXPECT_THAT(refused({"nginx"}), HasSubstr("'nginx' is not one of 'haproxy', 'pgbouncer'"));
-  EXPECT_THAT(refused({"haproxy", "--lag", "10 MB"}), HasSubstr("as in 10MB"));
+  EXPECT_THAT(refused({"haproxy", "--lag", "10 MB"}), HasSubstr("such as 10MB"));
   EXPECT_THAT(refused({"haproxy", "--port", "70000"}), HasSubstr("is not a port"));
 }
 

@@ -127,11 +127,11 @@ TEST_F(Json, NothingIsAsked) {
   for (const Line& line : {Line{"reload", "orders"}, {"restart", "orders"}, {"reinit", "orders"}, {"flush", "orders", "restart"}, {"switchover"}, {"failover"}, {"remove", "orders"},
                            {"edit-config", "-s", "ttl=40"}, {"edit-config", "--apply", "-"}, {"demote-cluster", "--host", "h"}}) {
     EXPECT_EQ(desk.run(with(line, {"--json"}), "ttl: 40\n"), 2) << line[0];
-    EXPECT_THAT(desk.err, AllOf(StartsWith("Usage: matriarch " + line[0]), EndsWith("Error: With --json nothing is asked: give the answers as options, and --force\n")));
-    EXPECT_THAT(desk.out, AllOf(StartsWith("{"), HasSubstr("nothing is asked")));
+    EXPECT_THAT(desk.err, AllOf(StartsWith("Usage: matriarch " + line[0]), EndsWith("Error: --json disables prompts: pass the answers as options, and add --force\n")));
+    EXPECT_THAT(desk.out, AllOf(StartsWith("{"), HasSubstr("disables prompts")));
   }
   EXPECT_EQ(desk.run({"edit-config", "--json", "--force"}), 2);
-  EXPECT_THAT(desk.err, HasSubstr("no editor is opened"));
+  EXPECT_THAT(desk.err, HasSubstr("cannot open an editor"));
   EXPECT_EQ(desk.run({"query", "-c", "x", "--password", "--json"}), 2);
   EXPECT_THAT(desk.calls, IsEmpty());
   EXPECT_THAT(desk.shelf.written, IsEmpty());
@@ -258,7 +258,7 @@ TEST_F(Json, WaitSaysWhichConditionsHold) {
   const auto document = run({"wait", "--for", "leader=pg-a", "--for", "paused", "--timeout", "1ms", "--json"}, 4);
   EXPECT_EQ(document.at("met"), json::value(false));
   EXPECT_EQ(model::write_json(document.at("conditions")), R"([{"condition":"leader=pg-a","holds":true},{"condition":"paused","holds":false}])");
-  EXPECT_THAT(desk.err, StartsWith("Error: not within 0 s: paused"));
+  EXPECT_THAT(desk.err, StartsWith("Error: timed out after 0 s: paused"));
   EXPECT_EQ(run({"wait", "--for", "leader=pg-a", "--json"}).at("met"), json::value(true));
 }
 

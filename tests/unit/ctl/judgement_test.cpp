@@ -51,10 +51,10 @@ TEST(Migration, GoesOneAtATimeAndThePrimaryLast) {
   Facts facts = healthy();
   const auto waits = [&](const char* name) { return why_must_wait(facts, name, Software::kPatroni); };
   EXPECT_THAT(left_to_move(facts, Software::kPatroni), testing::ElementsAre("pg-b", "pg-c", "pg-a"));
-  EXPECT_THAT(waits("pg-a"), HasSubstr("goes last: run this command on pg-b, pg-c"));
+  EXPECT_THAT(waits("pg-a"), HasSubstr("is migrated last: first run this command on pg-b, pg-c"));
   EXPECT_EQ(waits("pg-b"), "");
   facts.cluster.config->document["matriarch"] = {{"migration", "pg-c"}};
-  EXPECT_THAT(waits("pg-b"), HasSubstr("the turn of pg-c"));
+  EXPECT_THAT(waits("pg-b"), HasSubstr("pg-c is being migrated"));
   member(facts, "pg-c").live = {};
   EXPECT_EQ(waits("pg-c"), "") << "one that does not work may go back";
   EXPECT_NE(why_must_wait(facts, "pg-c", Software::kMatriarch), "");
@@ -66,7 +66,7 @@ TEST(Migration, IsRefusedWhereWaitingWouldNotHelp) {
   Facts facts = healthy();
   EXPECT_EQ(why_cannot_move(facts, "pg-a"), "");
   for (const char* name : {"pg-b", "pg-c"}) member(facts, name).stored.tags.custom["nofailover"] = true;
-  EXPECT_THAT(why_cannot_move(facts, "pg-a"), HasSubstr("no other member may lead"));
+  EXPECT_THAT(why_cannot_move(facts, "pg-a"), HasSubstr("no other member can be promoted"));
   facts.cluster.failover = model::FailoverKey{.scheduled_at = facts.at};
   EXPECT_THAT(why_cannot_move(facts, "pg-b"), HasSubstr("flush switchover"));
 }
@@ -213,7 +213,7 @@ TEST(Judgement, NamesDataThatWentBack) {
   const auto candidate = judge(facts, "matriarch").candidates.back();
   EXPECT_FALSE(candidate.eligible());
   EXPECT_EQ(candidate.name, "pg-b");
-  EXPECT_THAT(candidate.gates.back().says, HasSubstr("brought back from an older copy"));
+  EXPECT_THAT(candidate.gates.back().says, HasSubstr("restored from an older copy"));
 }
 
 TEST(Judgement, WeighsCandidates) {
@@ -224,7 +224,7 @@ TEST(Judgement, WeighsCandidates) {
   EXPECT_EQ(judgement.candidates[0].name, "pg-c");
   EXPECT_EQ(judgement.candidates[0].loss_bytes, 0u);
   EXPECT_FALSE(judgement.candidates[1].eligible());
-  EXPECT_EQ(judgement.candidates[1].gates.back().says, "2 MB behind the last known position of the primary (limit 1 MB, maximum_lag_on_failover)");
+  EXPECT_EQ(judgement.candidates[1].gates.back().says, "2 MB behind the primary's last known position (maximum_lag_on_failover is 1 MB)");
   facts.cluster.config->document["synchronous_mode"] = true;
   facts.cluster.sync = {.leader = model::MemberName("pg-a"), .voters = {model::MemberName("pg-b")}};
   judgement = judge(facts, "matriarch");
@@ -240,7 +240,7 @@ TEST(Judgement, AdvisesNoFailoverInPause) {
   member(facts, "pg-a").live = {};
   const auto next = judge(facts, "matriarch").next();
   ASSERT_EQ(next.size(), 2u);
-  EXPECT_EQ(next[1], "start the agent of pg-a again: in maintenance mode its PostgreSQL may still run and take writes");
+  EXPECT_EQ(next[1], "start the agent on pg-a again: the cluster is paused, so that PostgreSQL may still be running and accepting writes");
 }
 
 TEST(Judgement, AdvisesInAPauseToStartOnlyThePrimaryThatLedLast) {
@@ -288,7 +288,7 @@ TEST(Judgement, AdvisesTheSourcesLimitInAStandbyCluster) {
   auto facts = healthy();
   facts.cluster.config->document["standby_cluster"] = {{"host", "source"}};
   member(facts, "pg-b").live.pending_restart = member(facts, "pg-b").live.waits_for_lower_limit = true;
-  EXPECT_THAT(judge(facts, "matriarch").next(), testing::Contains(HasSubstr("set the source's value")));
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::Contains(HasSubstr("use the source cluster's value")));
 }
 
 TEST(Judgement, AdvisesAShorterLoopWaitForAWatchdogThatCannotWaitForIt) {
@@ -313,7 +313,7 @@ TEST(Judgement, PromisesNothingWhereNoCommitWaits) {
   auto facts = healthy();
   facts.cluster.config->document = object(R"({"synchronous_mode":true,"postgresql":{"parameters":{"synchronous_commit":"local"}}})");
   facts.cluster.sync = {.leader = model::MemberName("pg-a"), .voters = {model::MemberName("pg-b")}};
-  EXPECT_THAT(judge(facts, "matriarch").promise("commits").text, HasSubstr("synchronous_commit is local: commits wait for no standby"));
+  EXPECT_THAT(judge(facts, "matriarch").promise("commits").text, HasSubstr("synchronous_commit is local, so commits do not wait for a standby"));
   member(facts, "pg-a").live.synchronous_commit = "off";
   EXPECT_THAT(judge(facts, "matriarch").promise("commits").text, HasSubstr("synchronous_commit is off"));
 }
@@ -323,14 +323,14 @@ TEST(StatusReport, OfAHealthyClusterIsShort) {
   facts.cluster.history = model::HistoryKey{.lines = {{model::Timeline{7}, model::Lsn{1}, "", "2030-02-20T23:41:57+00:00", "pg-a"}}};
   EXPECT_EQ(status_text(facts, judge(facts, "matriarch"), {{"10:00:00", "pg-a", "promoted", "term=5"}}),
             "orders  OK       primary pg-a since 2030-02-20 23:41:57 UTC (11 d)   PostgreSQL 15.4   TL 8   embedded ok 1 ms\n"
-            "  writes   possible on pg-a (lease valid for 1.6 s more)\n"
-            "  commits  not asked for: asynchronous, so a failover loses all that the new primary has not received\n"
-            "  failover ready: pg-b (0 B behind), then pg-c (0 B behind); after the ttl of 30 s; writes resume in about 31 s\n"
-            "  others   not asked for: consumers, subscriptions, ways_in, restore, sites\n"
+            "  writes   possible on pg-a (lease valid for another 1.6 s)\n"
+            "  commits  replication is asynchronous, so a failover loses every commit that the new primary has not received\n"
+            "  failover ready: pg-b (0 B behind), then pg-c (0 B behind); waits for the lease to expire, ttl 30 s; writes would resume in about 31 s\n"
+            "  others   not configured: logical slots, subscriptions, routers, backups, DR site\n"
             "  MEMBER  ROLE     STATE      BEHIND  NOTES\n"
             "  pg-a    primary  running    -\n"
-            "  pg-b    replica  streaming  0 B\n"
-            "  pg-c    replica  streaming  0 B\n"
+            "  pg-b    standby  streaming  0 B\n"
+            "  pg-c    standby  streaming  0 B\n"
             "  events   10:00:00  pg-a  promoted  term=5\n");
 }
 
@@ -340,10 +340,10 @@ TEST(StatusReport, OfAnOutageSaysWhatToDo) {
   member(facts, "pg-a").live = {.error = "connection refused"};
   const auto text = status_text(facts, judge(facts, "matriarch"), {});
   EXPECT_THAT(text, HasSubstr("orders  DOWN     no leader "));
-  EXPECT_THAT(text, HasSubstr("  because  nobody holds the leader key\n           pg-a does not answer: connection refused\n"));
+  EXPECT_THAT(text, HasSubstr("  problem  no member holds the leader key\n           pg-a is unreachable: connection refused\n"));
   EXPECT_THAT(text, HasSubstr("  writes   not possible\n"));
   EXPECT_THAT(text, HasSubstr("  next     1. matriarch why-no-leader orders\n           2. matriarch failover orders --candidate pg-b        "
-                              "(if none comes by itself within a ttl; may lose 0 B, and what the primary wrote after its last report)\n"));
+                              "(if no standby is promoted automatically within ttl; may lose 0 B, plus what the primary wrote after its last report)\n"));
 }
 
 TEST(StatusReport, AfterAPowerCutProposesNoFailoverThatLosesCommits) {
@@ -355,7 +355,7 @@ TEST(StatusReport, AfterAPowerCutProposesNoFailoverThatLosesCommits) {
   member(facts, "pg-b").live.is_complete = member(facts, "pg-c").live.is_complete = false;
   member(facts, "pg-c").live.received.value += 64'000;
   const auto text = status_text(facts, judge(facts, "matriarch"), {});
-  EXPECT_THAT(text, HasSubstr("wait: pg-c takes over by itself"));
+  EXPECT_THAT(text, HasSubstr("wait: pg-c is promoted automatically"));
   EXPECT_THAT(text, testing::Not(HasSubstr("--candidate")));
   EXPECT_EQ(facts.bytes_behind(member(facts, "pg-b")), 64'000u);
 }
@@ -369,9 +369,9 @@ TEST(StatusReport, WithoutAStoreThePrimaryIsStillOne) {
   member(facts, "pg-a").view.role = model::MemberRole::kReplica;
   const auto text = status_text(facts, judge(facts, "matriarch"), {});
   EXPECT_THAT(text, HasSubstr("pg-a    primary "));
-  EXPECT_THAT(text, HasSubstr("consul refuses: Permission denied\n"));
-  EXPECT_THAT(text, HasSubstr("mend the login or token for consul"));
-  EXPECT_THAT(text, testing::Not(testing::AnyOf(HasSubstr("no source of WAL"), HasSubstr("bring consul back"))));
+  EXPECT_THAT(text, HasSubstr("consul denies access: Permission denied\n"));
+  EXPECT_THAT(text, HasSubstr("correct the credentials or token for consul"));
+  EXPECT_THAT(text, testing::Not(testing::AnyOf(HasSubstr("no WAL source"), HasSubstr("restore consul to service"))));
 }
 
 TEST(Judgement, MissesTheLastStandby) {
@@ -400,7 +400,7 @@ TEST(StatusReport, NamesTheVoterThatDoesNotAnswer) {
   const auto judgement = judge(facts, "matriarch");
   EXPECT_EQ(exit_code(judgement.verdict), 1);
   const auto text = status_text(facts, judgement, {});
-  EXPECT_THAT(text, HasSubstr("  because  the store has 2 of its 3 votes: pg-c (h:7400) does not answer\n"));
+  EXPECT_THAT(text, HasSubstr("  problem  the store has only 2 of its 3 voting members: pg-c (h:7400) is unreachable\n"));
   EXPECT_THAT(text, HasSubstr("matriarch store status\n"));
   EXPECT_EQ(model::write_json(status_json(facts, judgement).at("store").at("silent_voters")), R"x(["pg-c (h:7400)"])x");
 }
@@ -416,8 +416,8 @@ TEST(StatusReport, WithoutAMajorityAdvisesToStartTheHostsThatAreSilent) {
   member(facts, "pg-a").live = member(facts, "pg-b").live = {.error = "timed out"};
   EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(testing::StartsWith("on pg-a: systemctl start matriarch@orders"),
                                                                      "on pg-b: systemctl start matriarch@orders", testing::StartsWith("matriarch store status")));
-  EXPECT_EQ(judge(facts, "matriarch").promise("writes").text, "not possible, unless pg-a or pg-b can serve behind a broken network");
-  facts.store_members->leader_elsewhere = "pg-b reaches its leader, pg-a";
+  EXPECT_EQ(judge(facts, "matriarch").promise("writes").text, "not possible, unless pg-a or pg-b is serving behind a network partition");
+  facts.store_members->leader_elsewhere = "pg-b reaches the store's leader, pg-a";
   EXPECT_THAT(advice(), testing::Not(HasSubstr("systemctl start"))) << "it is this host that is cut off";
 }
 
@@ -426,10 +426,10 @@ TEST(StatusReport, WhatCannotBeSeenIsNotDenied) {
   facts.store_error = "connection refused";
   facts.cluster.leader.reset();
   for (auto& one : facts.members) one.live = {.error = "connection refused"};
-  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("  writes   not known from here: the store does not answer\n"));
+  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("  writes   unknown from this host: the store is unreachable\n"));
   facts = healthy();
   member(facts, "pg-a").live = {.error = "timed out"};
-  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("  writes   not known from here: pg-a holds the leader key and does not answer\n"));
+  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("  writes   unknown from this host: pg-a holds the leader key but is unreachable\n"));
 }
 
 TEST(StatusReport, ForMachinesHasEveryField) {
@@ -453,7 +453,7 @@ TEST(StatusReport, OneLostHostIsOneFindingWithItsOwnSteps) {
   const auto judgement = judge(facts, "matriarch");
   EXPECT_EQ(judgement.verdict, Verdict::kRisk);
   EXPECT_THAT(status_text(facts, judgement, {}),
-              testing::ContainsRegex("\n  writes   possible on pg-a[^\n]*\n  because  pg-c is lost[^\n]*\n +so the store has 2 of its 3 votes[^\n]*\n +so nobody could take over now\n  next"));
+              testing::ContainsRegex("\n  writes   possible on pg-a[^\n]*\n  problem  pg-c is down or unreachable[^\n]*\n +so the store has only 2 of its 3 voting members[^\n]*\n +so no standby can be promoted\n  next"));
   EXPECT_THAT(judgement.next(), testing::ElementsAre(HasSubstr("on pg-c: systemctl start"), HasSubstr("member remove pg-c")));
   EXPECT_EQ(status_json(facts, judgement).at("because").at(0).at("follows").at("code"), "member_lost");
   member(facts, "pg-b").live.pending_restart = true;
@@ -469,11 +469,11 @@ TEST(StatusReport, AHostThatIsCutOffSpeaksOnlyOfItself) {
   member(facts, "pg-c").live.leader = "pg-a";
   facts.store_members->has_leader = false;
   EXPECT_EQ(verdict(facts), "DOWN leader_unreachable") << "an agent's word may be old";
-  facts.store_members->leader_elsewhere = "pg-c reaches its leader, pg-a";
+  facts.store_members->leader_elsewhere = "pg-c reaches the store's leader, pg-a";
   EXPECT_EQ(verdict(facts), "RISK store_unreachable");
-  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("cut off from the store, which works: pg-c reaches its leader, pg-a"));
+  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("the store is available, but this host is isolated from it: pg-c reaches the store's leader, pg-a"));
   facts.store_members.reset();
-  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("; but pg-c reached it at its last look, with pg-a as the leader"));
+  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("; but pg-c reached it at its last poll, and saw pg-a as the leader"));
 }
 
 TEST(StatusReport, AfterARecoveryStartsNobodyWithItsOldStore) {
@@ -482,13 +482,13 @@ TEST(StatusReport, AfterARecoveryStartsNobodyWithItsOldStore) {
   facts.members.resize(1);
   facts.lost = {{.name = "pg-c"}};
   facts.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 1, .all = {{.name = "pg-a", .votes = true}}};
-  EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("on pg-c: with its service stopped, move embedded.data_dir away"), HasSubstr("store add"), HasSubstr("--replace")));
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("on pg-c: with its service stopped, move embedded.data_dir aside"), HasSubstr("store add"), HasSubstr("--replace")));
   other.live = facts.members.front().live;
   other.live.leader = "pg-c";
   other.live.holds_lease = true;
   facts.strays = {other};
   EXPECT_EQ(verdict(facts), "SPLIT two_primaries");
-  EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("choose the half whose data count")));
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("choose the half whose data you want to keep")));
 }
 
 TEST(StatusReport, ProposesNoFailoverBesideAPrimaryOutsideOfTheStore) {
@@ -497,7 +497,7 @@ TEST(StatusReport, ProposesNoFailoverBesideAPrimaryOutsideOfTheStore) {
   facts.strays = {facts.members.front()};
   facts.members.erase(facts.members.begin());
   const auto text = status_text(facts, judge(facts, "matriarch"), {});
-  EXPECT_THAT(text, HasSubstr("do not fail over: pg-a answers, and runs as a primary"));
+  EXPECT_THAT(text, HasSubstr("do not fail over: pg-a is running as a primary"));
   EXPECT_THAT(text, testing::Not(HasSubstr("--candidate")));
 }
 
@@ -508,7 +508,7 @@ TEST(StatusReport, ProposesNoFailoverWhileTheLeaseIsHeldNorNamesALossThatItCanno
   member(facts, "pg-a").live = {.error = "timed out"};
   EXPECT_THAT(judge(facts, "matriarch").next(), testing::Not(testing::Contains(HasSubstr("--candidate"))));
   facts.cluster.leader.reset();
-  EXPECT_THAT(judge(facts, "matriarch").next(), testing::Contains(HasSubstr("how many is not known")));
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::Contains(HasSubstr("an unknown number of acknowledged commits")));
 }
 
 TEST(StatusReport, BlamesThePrimaryWhenNoStandbyGetsThrough) {
@@ -533,7 +533,7 @@ TEST(StatusReport, TellsOfARecentChangeAndWhetherItWasPlanned) {
   EXPECT_THAT(told_after(R"({"how":"stop","timeline":8})"), HasSubstr("\n  changed  a planned change 30 s ago"));
   EXPECT_THAT(told_after(R"({"how":"restart","timeline":8})"), HasSubstr("a restart 30 s ago left pg-a the primary;"));
   EXPECT_THAT(told_after(R"({"how":"forced","timeline":8,"lost_bytes":2048})"), HasSubstr("a forced failover 30 s ago made pg-a the primary, and lost at least 2 kB"));
-  EXPECT_THAT(told_after(R"({"how":"stop","timeline":6})"), HasSubstr("\n  changed  a change 30 s ago")) << "that record is of an earlier one";
+  EXPECT_THAT(told_after(R"({"how":"stop","timeline":6})"), HasSubstr("\n  changed  a role change 30 s ago")) << "that record is of an earlier one";
 }
 
 TEST(Words, HaveOneFormOfTime) {

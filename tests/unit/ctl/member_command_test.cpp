@@ -20,7 +20,7 @@ struct MemberRemove : testing::Test {
 
 TEST_F(MemberRemove, OneThatIsOnlyCutOffFromTheStoreLives) {
   desk.answer = [](const Call&) { return net::HttpResponse{.status = 503, .body = R"({"patroni":{"name":"pg-x"}})"}; };
-  expect_refusal("pg-x", "its API answers");
+  expect_refusal("pg-x", "its REST API responds");
 }
 
 TEST_F(MemberRemove, NotWithoutALeader) {
@@ -30,7 +30,7 @@ TEST_F(MemberRemove, NotWithoutALeader) {
 
 TEST_F(MemberRemove, AWriteThatFailsIsAFailure) {
   desk.conflict = true;
-  expect_refusal("pg-x", "can be given again");
+  expect_refusal("pg-x", "can safely repeat the command");
 }
 
 TEST_F(MemberRemove, ANewHostReplacesOnlyItsNamesakeUnasked) {

@@ -69,7 +69,7 @@ TEST(OneScreen, EventsPrintsTheNewestUnlessAskedForMore) {
   };
   EXPECT_EQ(lines_of({"events"}), 200);
   EXPECT_THAT(desk.out, testing::AllOf(HasSubstr("n300"), Not(HasSubstr("n100"))));
-  EXPECT_THAT(desk.err, HasSubstr("100 earlier events are left out"));
+  EXPECT_THAT(desk.err, HasSubstr("100 earlier events are not shown"));
   EXPECT_EQ(lines_of({"events", "--all"}), 300);
   EXPECT_EQ(lines_of({"events", "--since", "1h"}), 300);
   EXPECT_EQ(lines_of({"events", "--json"}), 300);

@@ -109,7 +109,7 @@ TEST(Promises, DoNotCountOnALibraryThatIsNotLoadedYet) {
 TEST(Promises, CallNobodyDispensableWhileNobodyCouldTakeOver) {
   auto facts = promising_everything();
   EXPECT_EQ(judge(facts, "matriarch").promise("commits").text,
-            "every commit is on the primary and on pg-b: either may be lost without losing a commit");
+            "every commit is on the primary and on pg-b: either can fail without data loss");
   facts.store_members->voters = 2;
   EXPECT_EQ(judge(facts, "matriarch").promise("commits").text, "every commit is on the primary and on pg-b");
 }

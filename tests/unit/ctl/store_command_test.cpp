@@ -75,7 +75,7 @@ TEST_F(StoreCommand, StatusFailsWhenAVoterIsMissingOrBehind) {
 
 TEST_F(StoreCommand, RemovalAsksFirst) {
   EXPECT_EQ(desk.run({"store", "remove", "n3"}, "n\n"), 1);
-  EXPECT_THAT(desk.out, HasSubstr("loses its vote"));
+  EXPECT_THAT(desk.out, HasSubstr("will lose its vote"));
   EXPECT_THAT(done, IsEmpty());
   EXPECT_EQ(desk.run({"store", "remove", "n3"}, "y\n"), 0);
   EXPECT_EQ(desk.run({"store", "remove", "--force", "n4"}), 0);
@@ -114,9 +114,9 @@ TEST_F(StoreCommand, ASnapshotReplacesNoFileByItself) {
   const auto file = std::filesystem::temp_directory_path() / ("store-command-" + std::to_string(::getpid()));
   std::ofstream(file) << "precious";
   EXPECT_EQ(desk.run({"store", "snapshot", file}), 1);
-  EXPECT_THAT(desk.err, HasSubstr("--force replaces it"));
+  EXPECT_THAT(desk.err, HasSubstr("To replace it, add --overwrite"));
   EXPECT_THAT(done, IsEmpty());
-  EXPECT_EQ(desk.run({"store", "snapshot", "--force", file}), 0);
+  EXPECT_EQ(desk.run({"store", "snapshot", "--overwrite", file}), 0);
   EXPECT_THAT(desk.out, HasSubstr("42 bytes"));
   std::filesystem::remove(file);
 }
@@ -127,12 +127,12 @@ TEST_F(StoreCommand, RestoreLooksAtTheFileThenSaysWhatIsLost) {
   EXPECT_THAT(desk.out, Not(HasSubstr("lost")));
   trouble.reset();
   EXPECT_EQ(desk.run({"store", "restore", "f"}, "n\n"), 1);
-  EXPECT_THAT(desk.out, HasSubstr("whatever changed since is lost"));
+  EXPECT_THAT(desk.out, HasSubstr("all later changes will be lost"));
   EXPECT_THAT(done, IsEmpty());
   EXPECT_EQ(desk.run({"store", "restore", "f"}, "y\n"), 0);
-  EXPECT_THAT(desk.out, HasSubstr("history stay"));
+  EXPECT_THAT(desk.out, HasSubstr("history keep their current values"));
   EXPECT_EQ(desk.run({"store", "restore", "--all-keys", "f"}, "y\n"), 0);
-  EXPECT_THAT(desk.out, Not(HasSubstr("history stay")));
+  EXPECT_THAT(desk.out, Not(HasSubstr("history keep their current values")));
   EXPECT_THAT(done, ElementsAre("restore f", "restore all f"));
 }
 
@@ -141,7 +141,7 @@ TEST_F(StoreCommand, RecoveryUnderBothNamesSaysWhatIsLost) {
   EXPECT_EQ(desk.run({"store", "recover", "--force"}), 1);
   trouble.reset();
   EXPECT_EQ(desk.run({"store", "recover"}, "n\n"), 1);
-  EXPECT_THAT(desk.out, HasSubstr("Lost is whatever the other members acknowledged"));
+  EXPECT_THAT(desk.out, HasSubstr("Changes that the other members acknowledged but this node did not receive are lost"));
   EXPECT_THAT(done, IsEmpty());
   EXPECT_EQ(desk.run({"store", "recover"}, "y\n"), 0);
   EXPECT_EQ(desk.run({"store", "force-new-cluster", "--force"}), 0);

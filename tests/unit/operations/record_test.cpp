@@ -66,7 +66,7 @@ Operation with_every_field_set() {
 TEST(Record, KeepsTheBytesThatReleasesHaveWritten) {
   const std::string expected =
       R"({"format":2,"kind":"upgrade-minor","step":"of a later version",)" + std::string(kWholeProgress) +
-      R"(,"to":"15.7","says":"restarting b","steps":["restart the standbys one after the other, then switch over"],)"
+      R"(,"to":"15.7","says":"restarting b","steps":["restart the standbys one at a time, then switch over"],)"
       R"("number":1,"command":"upgrade-minor --to 15.7","needs_command":true,"host":"d"})";
   EXPECT_EQ(json::serialize(write_record(with_every_field_set())), expected);
   EXPECT_EQ(json::serialize(write_record(read_text(expected))), expected);
@@ -117,7 +117,7 @@ TEST(Record, OfAnUpgradeInFormat1IsShownButNotResumed) {
   EXPECT_EQ(note.state, checks::OperationNote::State::kStopped);
   EXPECT_EQ(note.kind + ", " + note.kept_back + ", " + note.stopped, "upgrade-major, b, b is silent");
   EXPECT_THAT([&] { read_text(text); },
-              testing::ThrowsMessage<Failure>(HasSubstr("0.4.0 is the last that can end it")));
+              testing::ThrowsMessage<Failure>(HasSubstr("0.4.0 is the last release that can finish it")));
 }
 
 TEST(Record, OfARollingRestartInFormat1GoesOnByItsCommand) {

@@ -161,7 +161,7 @@ TEST(RecoveryPlan, NeverEndsShortOfTheTarget) {
   EXPECT_EQ(cluster.plan({}), "first 1 30");
   cluster.contents.wal_files.erase(lost);
   for (const std::string& said : {cluster.plan({}), cluster.plan_for(15), cluster.plan({"lsn", "0/5000100"})})
-    EXPECT_THAT(said, testing::AllOf(HasSubstr("lacks " + lost), HasSubstr("--to 0/4000000")));
+    EXPECT_THAT(said, testing::AllOf(HasSubstr("is missing " + lost), HasSubstr("--to 0/4000000")));
   EXPECT_EQ(cluster.plan({"lsn", "0/4000000"}), "first 1 10");
   EXPECT_THAT(cluster.plan_for(-1), HasSubstr("before the oldest backup"));
 }
@@ -231,7 +231,7 @@ TEST(RecoveryPlan, AForeignTimelineIsNeverFollowedUnasked) {
   cluster.end_file();
   EXPECT_EQ(cluster.plan({}), "first 1 30");
   EXPECT_EQ(cluster.plan_for(17), "first 1 10");
-  EXPECT_THAT(cluster.plan({}, false), HasSubstr("two servers have archived at the same time"));
+  EXPECT_THAT(cluster.plan({}, false), HasSubstr("two servers archived WAL at the same time"));
   EXPECT_EQ(cluster.plan({.on_timeline = 1}, false), "first 1 30");
   EXPECT_THAT(cluster.plan({.on_timeline = 7}), HasSubstr("no timeline 7"));
 }

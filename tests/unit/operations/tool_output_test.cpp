@@ -27,7 +27,7 @@ TEST(ToolOutput, InfoTellsSystemsAndDamage) {
   const Stanza stanza = parse_info("P00   WARN: an invalid option\n" + std::string(kInfo));
   EXPECT_EQ(stanza.systems.at(1).directory, "17-2");
   EXPECT_EQ(stanza.backups.at(0).system_id, "7724536130673686324");
-  EXPECT_EQ(stanza.backups.at(0).flaw(), "it has damaged pages");
+  EXPECT_EQ(stanza.backups.at(0).flaw(), "it has corrupt pages");
   EXPECT_EQ(stanza.backups.at(0).members.size(), 2U);
   EXPECT_THAT(
       failure_of([] { parse_info(R"([{"repo":[{"status":{"code":99,"message":"[CryptoError] unable to load"}}]}])"); }),

@@ -539,7 +539,7 @@ TEST_F(ApiTest, MovesFromAllAddressesToOneOnTheSamePort) {
   situation_.settings.restapi.listen = {"127.0.0.1", api_->port()};
   publish();
   context_.poll();
-  EXPECT_THAT(journal_.lines, testing::Not(testing::Contains(HasSubstr("the API goes on as before"))));
+  EXPECT_THAT(journal_.lines, testing::Not(testing::Contains(HasSubstr("the API keeps its previous settings"))));
   client_ = std::make_unique<net::HttpClient>(context_.get_executor(), net::TcpEndpoint{"127.0.0.2", api_->port()});
   const auto refused = send("GET", "/patroni");
   run_until([&] { return refused->is_there(); });
@@ -553,7 +553,7 @@ TEST_F(ApiTest, AnAddressThatCannotBeBoundLeavesTheOldOneInUse) {
   situation_.settings.restapi.listen = {"192.0.2.1", 1};
   publish();
   run_until([&] { return !journal_.lines.empty(); });
-  EXPECT_THAT(journal_.lines.back(), HasSubstr("the API goes on as before"));
+  EXPECT_THAT(journal_.lines.back(), HasSubstr("the API keeps its previous settings"));
   EXPECT_EQ(ask("GET", "/patroni").status, 200u);
 }
 
