@@ -53,7 +53,7 @@ def test_shows_a_healthy_cluster_quickly_and_to_everybody(herd, browser):
 
 def test_a_phone_shows_at_once_whether_commits_are_safe(herd, browser):
     browser.open(herd.nodes[0])
-    browser.wait_for(lambda: "either may be lost without losing a commit" in browser.text("#vital-commits"), "the promise")
+    browser.wait_for(lambda: "either can fail without data loss" in browser.text("#vital-commits"), "the promise")
     assert is_on_first_screen_of_phone(browser, "#vital-commits")
     herd.configure(synchronous_mode="false")
     try:
@@ -91,9 +91,9 @@ def test_any_fragment_may_follow_the_address(herd, browser):
 def test_events_tell_of_pause_maintenance_and_restart(herd, browser):
     standby = next(node for node in herd.replicas() if node is not herd.candidate())
     browser.open(herd.nodes[0])
-    for words, told in ((("pause", "--reason", MARKUP), f"paused by .*{re.escape(MARKUP)}"), (("resume",), "the pause end"),
-                        (("maintenance", standby.name, "on", "--reason", "new disk"), f"{standby.name} put into maintenance by .*: new disk"),
-                        (("maintenance", standby.name, "off"), f"maintenance of {standby.name} end"),
+    for words, told in ((("pause", "--reason", MARKUP), f"paused by .*{re.escape(MARKUP)}"), (("resume",), "the cluster was resumed"),
+                        (("maintenance", standby.name, "on", "--reason", "new disk"), f"{standby.name} was put into maintenance by .*: new disk"),
+                        (("maintenance", standby.name, "off"), f"{standby.name} left maintenance"),
                         (("restart", standby.name, "--force"), rf"{standby.name}\srestarted PostgreSQL")):
         herd.do(*words)
         browser.wait_for(lambda: re.search(told, browser.text("#events")), f"an event for {words[0]}")
@@ -106,12 +106,12 @@ def test_what_fills_up_is_shown_for_each_member(herd, browser):
 
     def gauge(name):
         return int(re.findall(rf"{name}\s(\d+|under)", browser.text(f"#member-{leader.name}").replace(",", ""))[0].replace("under", "0"))
-    connections, age = gauge("Connections"), gauge("Transaction id age")
+    connections, age = gauge("Connections"), gauge("Transaction ID age")
     with contextlib.ExitStack() as sessions:
         for _ in range(10):
             sessions.enter_context(contextlib.closing(leader.connect())).cursor().execute("BEGIN; SELECT txid_current()")
         browser.wait_for(lambda: gauge("Connections") >= connections + 8 and gauge("Oldest transaction") >= 3, "the sessions")
-    browser.wait_for(lambda: gauge("Transaction id age") >= age + 10 and gauge("Oldest transaction") == 0, "their end")
+    browser.wait_for(lambda: gauge("Transaction ID age") >= age + 10 and gauge("Oldest transaction") == 0, "their end")
     assert re.search(r"\d+ of \d+\sDisk\s\d+ % used", browser.text(f"#member-{leader.name}"))
     assert "takes no backups" in browser.text("#backup-lines") and "archived" in browser.text("#backup-lines")
 
@@ -187,7 +187,7 @@ def test_a_consumer_is_shown_with_its_lag(build, browser):
         browser.wait_for(lambda: "orders" in browser.text("#consumers"), "the consumer")
         herd.nodes[0].query("SELECT pg_logical_emit_message(true, '', repeat('x', 3000000))")
         browser.wait_for(lambda: "MB behind" in browser.text("#consumers"), "its lag")
-        assert "consumers may keep changes" in browser.text("#promises")
+        assert "consumers may hold changes" in browser.text("#promises")
         browser.picture("with-a-consumer")
 
 
@@ -196,7 +196,7 @@ def test_a_router_that_tells_nothing_is_shown_as_such(build, browser):
     with Herd(build, size=1, scope="routed", dynamic={"matriarch": {"routers": routers}}) as herd:
         herd.start(90)
         browser.open(herd.nodes[0])
-        browser.wait_for(lambda: "127.0.0.1:9 (gate-haproxy) has not told where it leads" in browser.text("#ways-in"), "the router")
+        browser.wait_for(lambda: "127.0.0.1:9 (gate-haproxy) has not reported its target" in browser.text("#ways-in"), "the router")
         browser.wait_for(lambda: "cannot reach HAProxy" in browser.text("#promises"), "the promise")
 
 
@@ -207,7 +207,7 @@ def test_a_restore_is_shown_with_its_steps_by_a_member_that_is_held(build, brows
         cluster.write("SELECT pg_create_restore_point('then')")
         cluster.do("restore", "--to-name", "then", "--force")
         browser.open(cluster.nodes[0])
-        browser.wait_for(lambda: browser.text("#operation [aria-current]") == "pause at the target", "the present step")
+        browser.wait_for(lambda: browser.text("#operation [aria-current]") == "pause at the recovery target", "the present step")
         assert "stop all servers (done)" in browser.text("#operation") and "restore --finish" in browser.text("#next") and "held" in browser.text("#topology")
         browser.picture("in-a-restore")
         assert browser.faults_of_access(AXE) == []
@@ -221,8 +221,8 @@ def test_an_import_shows_the_open_side_and_what_can_be_done(build, browser):
         target.start()
         target.do("import", "start", *target.naming(source), "--force")
         browser.open(target.leader())
-        browser.wait_for(lambda: "the source is open" in browser.text("#operation").lower(), "the open side")
+        browser.wait_for(lambda: "the source is writable" in browser.text("#operation").lower(), "the open side")
         assert "import cut" in browser.text("#next") and "import back" in browser.text("#next")
         target.do("import", "cut", "--force")
-        browser.wait_for(lambda: "import finish" in browser.text("#next") and "this cluster is open" in browser.text("#operation").lower(), "the cut")
+        browser.wait_for(lambda: "import finish" in browser.text("#next") and "this cluster is writable" in browser.text("#operation").lower(), "the cut")
         look_at(browser, "import")

@@ -35,7 +35,7 @@ def test_a_lock_queue_is_a_tree_with_queries_for_an_admin_alone(build, browser):
             system.wait_until(lambda: node.query("SELECT count(*) FROM pg_locks WHERE NOT granted") == [(len(waiters),)], 30, "it waits")
         sessions.callback(node.query, f"SELECT pg_terminate_backend({pids[0]})")  # a session that waits cannot be closed
 
-        browser.wait_for(lambda: "2 sessions wait" in browser.text("#blockers"), "the queue", 60)
+        browser.wait_for(lambda: "2 sessions have waited" in browser.text("#blockers"), "the queue", 60)
         rows = browser.run("return [...document.querySelectorAll('.queue li')].map((one) => [one.innerText, one.getBoundingClientRect().left])")
         assert [text.split()[:3] for text, _ in rows] == [[role, "session", str(pid)] for role, pid in zip(("blocks", "waits", "waits"), pids)]
         assert rows[0][1] < rows[1][1] < rows[2][1] and "idle in transaction" in rows[0][0]

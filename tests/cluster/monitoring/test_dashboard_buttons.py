@@ -18,8 +18,8 @@ def herd(build):
 
 
 def preview(browser):
-    browser.click("Show what it would do")
-    browser.wait_for(lambda: "It would send" in browser.text("#dialog"), "what it would do")
+    browser.click("Preview")
+    browser.wait_for(lambda: "The command would send" in browser.text("#dialog"), "what it would do")
 
 
 def confirm(browser):
@@ -38,7 +38,7 @@ def test_a_switchover_by_keyboard(herd, browser):
     before = herd.leader()
     browser.reach("Switch over")
     browser.press("\n")
-    browser.reach("Show what it would do")
+    browser.reach("Preview")
     browser.press("\n")
     browser.wait_for(lambda: "POST /switchover" in browser.text("#dialog"), "what it would do")
     browser.picture("before-a-switchover")
@@ -49,7 +49,7 @@ def test_a_switchover_by_keyboard(herd, browser):
     browser.wait_for(lambda: f"{after.name} is the primary" in browser.text("#verdict"), "the new primary")
     browser.wait_for(lambda: "became primary" in browser.text("#events"), "the promotion")
     assert " ms" not in browser.text("#events") and "POST" not in browser.text("#events")
-    total = float(re.search(r"Took ([\d.]+) s in all", browser.text("#events"))[1])
+    total = float(re.search(r"Took ([\d.]+) s in total", browser.text("#events"))[1])
     browser.wait_for(lambda: browser.run("document.querySelector('#events details').open = true; return events.innerText").count("promotion"), "its phases")
     widths = browser.run("return [...document.querySelector('.phases').children].map((one) => one.getBoundingClientRect().width)")
     lengths = [int(length) for length in re.findall(r"(\d+) ms", browser.text("#events .legend"))]
@@ -68,13 +68,13 @@ def test_changes_need_the_login(build, browser):
         herd.start(90)
         browser.open(herd.nodes[0])
         browser.click("Pause")
-        browser.click("Show what it would do")
+        browser.click("Preview")
         browser.wait_for(lambda: "Please log in" in browser.text("#dialog"), "the login is asked for")
         browser.press("operator", "\t", "sesame")
-        browser.click("Show what it would do")
+        browser.click("Preview")
         browser.wait_for(lambda: "Wrong user or password" in browser.text("#dialog"), "the login is refused")
         browser.press("sesam: ü")
-        browser.click("Show what it would do")
+        browser.click("Preview")
         browser.wait_for(lambda: "PATCH /config" in browser.text("#dialog"), "what it would do")
         browser.run("document.querySelector('#dialog [type=submit]').click()")
         browser.wait_for(lambda: "Done." in browser.text("#dialog"), "the answer")
@@ -93,9 +93,9 @@ def test_a_switchover_whose_answer_is_lost_is_not_called_undone(herd, browser):
         new MutationObserver(() => said.push(dialog.innerText)).observe(dialog, {subtree: true, childList: true})""")
     confirm(browser)
     herd.wait_leader(30, other_than=before)
-    browser.wait_for(lambda: "Done, as the cluster shows" in browser.text("#dialog"), "what became of it")
+    browser.wait_for(lambda: "Done. The response was lost, but the cluster shows the change." in browser.text("#dialog"), "what became of it")
     said = browser.run("return said.join()")
-    assert "It may have been done" in said and "Not done" not in said
+    assert "The command may have run" in said and "Not done" not in said
     assert browser.text("#dialog .actions") == "Close", "it cannot be sent twice"
     herd.wait_healthy()
 
@@ -160,7 +160,7 @@ def test_a_failover_never_preselects_the_asynchronous_standby(herd, browser):
         value, text = browser.run("const list = document.querySelector('#dialog select'); return [list.value, list.textContent]")
         browser.picture("before-a-failover")
         browser.click("Close")
-        assert value != asynchronous.name and f"{asynchronous.name}: asynchronous, may lack confirmed commits" in text
+        assert value != asynchronous.name and f"{asynchronous.name}: asynchronous, may lack acknowledged commits" in text
         return value
     assert preselected() == synchronous.name
     assert "Switch over" not in buttons_in(browser, "header")

@@ -59,9 +59,9 @@ def test_what_is_wrong_comes_first_and_the_page_outlives_its_node(herd, browser)
     other = next(node for node in herd.nodes if node not in (victim, after))
     browser.open(other)
     after.kill_everything()
-    browser.wait_for(lambda: "the embedded store has no majority" in browser.text("#trouble"), "why nobody leads", 60)
+    browser.wait_for(lambda: "the embedded store has no quorum" in browser.text("#trouble"), "why nobody leads", 60)
     assert "ok" not in health(browser).values()
-    assert "the store does not answer" in browser.run("return document.getElementById('more-trouble').textContent"), "what is unknown"
+    assert "the store is unreachable" in browser.run("return document.getElementById('more-trouble').textContent"), "what is unknown"
     look_at(browser, "nobody-leads")
 
 
@@ -72,7 +72,7 @@ def test_with_two_of_three_hosts_down_it_says_to_start_one(herd, browser):
         node.kill_everything()
     system.wait_until(lambda: survivor.get("/primary")[0] == 503, 30, "no primary is left")
     browser.open(survivor, f"/dashboard#{survivor.name}")
-    browser.wait_for(lambda: "n1 and n2 do not answer" in browser.text("#first-cause") and "Down" in browser.text("#verdict"), "the cause", 60)
+    browser.wait_for(lambda: "n1 and n2 are unreachable" in browser.text("#first-cause") and "Down" in browser.text("#verdict"), "the cause", 60)
     assert "not possible" in browser.text("#vital-writes")
     for number, node in enumerate(down, 1):
         assert f"on {node.name}:\nsystemctl start matriarch@orders" in browser.text(f"#next li:nth-child({number})")
@@ -96,7 +96,7 @@ def test_advice_for_a_member_names_that_members_file(herd, browser):
     standby.start()
     try:
         browser.open(leader)
-        browser.wait_for(lambda: "is not in touch with this store" in browser.text("#trouble"), "the finding", 60)
+        browser.wait_for(lambda: "is running but not connected to this store" in browser.text("#trouble"), "the finding", 60)
         browser.wait_for(lambda: f"on {standby.name}:\nmatriarch -c {standby.file} status" in browser.text("#next"), "the step")
     finally:
         standby.stop()

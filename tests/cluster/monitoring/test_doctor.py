@@ -23,7 +23,7 @@ def test_a_file_is_examined_before_its_node_starts(build):
         with socket.create_server((node.host, node.postgres_port)):
             done = system.run(doctor)
         assert done.returncode == 1
-        for words in ("RISK", "is in use by another program", "10.0.0.0/255.0.0.0 in without a password", "does not use shared_buffers", "passed"):
+        for words in ("RISK", "is in use by another program", "from 10.0.0.0/255.0.0.0 without a password", "does not use shared_buffers", "passed"):
             assert words in done.stdout
         assert list(node.directory.iterdir()) == [node.file]
 
@@ -36,4 +36,4 @@ def test_members_measure_only_for_who_has_the_login(build):
         found = states(herd.ctl("doctor", "--json"))
         assert [found[name] for name in ("no_backup", "clocks_differ", "cannot_start", "hba_open")] == ["ok", "ok", "ok", "failed"]
         stranger = system.run([str(herd.programs / "matriarch"), "-d", f"http://{node.host}:{node.rest_port}", "doctor", "--json"])
-        assert stranger.returncode == 1 and states(stranger)["hba_open"] == "unknown" and "wants the API's login" in stranger.stdout
+        assert stranger.returncode == 1 and states(stranger)["hba_open"] == "unknown" and "requires REST API credentials" in stranger.stdout

@@ -51,7 +51,7 @@ def test_a_switchover_names_who_asked(herd):
     assert "switchover by anna" in herd.ctl("status", "--events", "20").stdout
 
 
-@pytest.mark.parametrize("fault, cause", [("stop", "{} gave up the lead because its service was stopped"), ("kill_everything", "the host of {} went silent")])
+@pytest.mark.parametrize("fault, cause", [("stop", "{} stepped down because its service was stopped"), ("kill_everything", "the host of {} became unreachable")])
 def test_the_others_know_why_the_primary_is_gone(herd, fault, cause):
     old = herd.wait_healthy()
     getattr(old, fault)()
@@ -65,7 +65,7 @@ def test_the_others_know_why_the_primary_is_gone(herd, fault, cause):
 def test_a_crash_of_postgres_is_told_as_one(herd):
     old = herd.wait_healthy()
     os.kill(old.postmaster(), signal.SIGKILL)
-    wait_for_event(herd, f"{old.name} gave up the lead because PostgreSQL crashed")
+    wait_for_event(herd, f"{old.name} stepped down because PostgreSQL crashed")
 
 
 def test_an_admin_edits_and_rolls_back_through_a_member_and_no_secret_shows(herd):
@@ -84,7 +84,7 @@ def test_an_admin_edits_and_rolls_back_through_a_member_and_no_secret_shows(herd
     shown = [system.stdout_of(remotely("config", *words)) for words in (["history"], ["diff"], ["explain"], ["rollback", "--force"])]
     assert "Sesame" not in "".join(shown) + node.get("/matriarch/history/config")[1] + node.get("/matriarch/events")[1]
     assert parameters(herd)["archive_command"] == "true Sesame-1"
-    assert "needs a restart for shared_buffers" in system.stdout_of(remotely("edit-config", "--dry-run", "-p", "shared_buffers=77MB"))
+    assert "Changing shared_buffers requires a restart" in system.stdout_of(remotely("edit-config", "--dry-run", "-p", "shared_buffers=77MB"))
 
 
 def test_a_pause_at_the_dashboard_has_an_owner_and_outlasts_a_rollback(herd):
@@ -108,7 +108,7 @@ def test_events_and_a_report_while_everything_is_down(herd):
     assert "File exists" in herd.ctl("report", "-o", str(file), node=node).stderr
     with tarfile.open(file) as archive:
         texts = {entry.name.split("/", 1)[1]: archive.extractfile(entry).read().decode() for entry in archive if entry.isfile()}
-    assert "leads the cluster" in texts["events.txt"] and "the store" in texts["missing.txt"]
+    assert "became the leader" in texts["events.txt"] and "the store" in texts["missing.txt"]
     assert json.loads(texts["config-dynamic.json"])["ttl"] == 6 and "ERROR:  role [left out]" in texts["logs/postgres-stderr.log"]
     assert [name for name, text in texts.items() if "Sesame" in text] == []
     herd.start(120)
@@ -125,7 +125,7 @@ def test_history_and_rollback_on_every_store(build, kind):
             wait_for_authors(herd, user)
         old = herd.wait_healthy()
         old.stop()
-        wait_for_event(herd, f"{old.name} gave up the lead because its service was stopped")
+        wait_for_event(herd, f"{old.name} stepped down because its service was stopped")
         old.start()
         herd.wait_healthy(90)
         first, _ = wait_for_authors(herd, "anna", "bob")

@@ -154,7 +154,7 @@ def test_follow_goes_on_over_a_restart_and_a_stopped_node_still_has_its_log(herd
         burst(standby, "before", 1)
         system.wait_until(lambda: "before 1" in seen.read_text(), 60, "it follows")
         standby.stop()
-        system.wait_until(lambda: f"the log of {standby.name} is missing" in seen.read_text(), 60, "it warns")
+        system.wait_until(lambda: f"could not read the log of {standby.name}" in seen.read_text(), 60, "it warns")
         assert "database system is shut down" in logs(herd, "--member", standby.name, node=standby)
         standby.start()
         herd.wait_healthy(120)
@@ -215,7 +215,7 @@ def test_the_disk_of_the_log_stops_no_commit(build):
             burst(node, "hung", 60_000, 1000)
             commit()
             wait_for_finding(herd, "to write its log")
-            assert dropped(node) > lost and "the disk of its log hangs" in herd.says("logs", code=1)
+            assert dropped(node) > lost and "the disk with the PostgreSQL log is not responding" in herd.says("logs", code=1)
             [agent] = node.agent()
             system.send([agent], signal.SIGKILL)
             system.wait_until(lambda: node.agent() not in ([], [agent]) and node.is_leader(), 60, "another agent leads")
@@ -227,7 +227,7 @@ def test_the_disk_of_the_log_stops_no_commit(build):
         wait_for_line("writes-again")
         assert node.query("SELECT count(*) FROM rows") == [(60,)]
         assert noted() == dropped(node) >= lost + 60_000 - text_of(ours()).count("LOG:  hung ")
-        wait_for_finding(herd, "writes its log again")
+        wait_for_finding(herd, "is writing its log again")
 
 
 def test_an_existing_cluster_keeps_its_settings_until_it_takes_the_offers(build):
@@ -237,7 +237,7 @@ def test_an_existing_cluster_keeps_its_settings_until_it_takes_the_offers(build)
         burst(node, "as-before", 1)
         system.wait_until(lambda: "as-before" in node.log.read_text(), 30, "it logs to its output")
         assert node.query("SHOW log_lock_waits") == [("off",)] and not (node.directory / "data.log").exists()
-        assert "only for an admin with a login" in herd.says("logs", code=1)
+        assert "requires admin credentials" in herd.says("logs", code=1)
         node.stop()
         node.extra["restapi"] = {"authentication": LOGIN}
         herd.start(180)

@@ -88,7 +88,7 @@ def test_a_stranger_confirms_nothing_also_while_the_member_is_away(protected):
     primary, member = until_ok(protected), protected.candidate()
     senders = "SELECT application_name, sync_state FROM pg_stat_replication WHERE application_name LIKE 'not a member%'"
     with stranger(protected, member.name):
-        until(protected, lambda: f"not counted: not a member: {member.name}" in protected.ctl("status").stdout)
+        until(protected, lambda: f"which do not count: not a member: {member.name}" in protected.ctl("status").stdout)
         assert protected.report()["verdict"] == "ok" and promise(protected, "commits")["state"] == "kept"
         member.stop()
         until(protected, lambda: member.name not in [one["name"] for one in primary.members()])
@@ -152,7 +152,7 @@ def test_a_subscription_is_promised_only_while_it_runs(protected):
         until(protected, lambda: finding(protected, "subscription_stopped"))
         assert promise(protected, "subscriptions")["state"] == "not kept"
         psql(primary, 'ALTER SUBSCRIPTION "Prices" DISABLE')
-        assert 'disabled: "Prices"' in run(protected, "status")
+        assert 'disabled subscriptions: "Prices"' in run(protected, "status")
         pg_ctl("start")
 
 
@@ -161,7 +161,7 @@ def test_a_subscription_is_not_promised_while_a_table_cannot_be_copied(protected
     table = "CREATE TABLE fares (id int PRIMARY KEY); INSERT INTO fares VALUES (1)"
     psql(primary, table)
     with subscription(protected, table, "INSERT INTO fares VALUES (2)", "ALTER PUBLICATION prices ADD TABLE fares"):
-        assert "fails to copy the table public.fares" in until(protected, lambda: finding(protected, "subscription_incomplete"))["text"]
+        assert "fails to copy table public.fares" in until(protected, lambda: finding(protected, "subscription_incomplete"))["text"]
         psql(primary, "TRUNCATE fares")
         until(protected, lambda: promise(protected, "subscriptions")["state"] == "kept", 90)
         assert primary.query("SELECT id FROM fares ORDER BY 1") == [(1,), (2,)]
@@ -176,7 +176,7 @@ def test_a_subscription_that_waits_for_a_lock_is_not_called_running(protected):
         with contextlib.closing(primary.connect()) as holder:
             holder.cursor().execute("BEGIN; LOCK tolls")
             tool(primary, "psql", "-h", pg_ctl.home, "-U", "postgres", "-c", "INSERT INTO tolls VALUES (1)")
-            assert "held up" in until(protected, lambda: finding(protected, "subscription_stopped"))["text"]
+            assert "its worker is blocked" in until(protected, lambda: finding(protected, "subscription_stopped"))["text"]
         until(protected, lambda: promise(protected, "subscriptions")["state"] == "kept")
     protected.configure(**{"postgresql.parameters.wal_receiver_timeout": "null"})
 
@@ -214,13 +214,13 @@ def test_a_dropped_slot_outlasts_a_switchover_and_a_restart_until_it_is_cleared(
     primary = until_ok(plain)
     psql(primary, "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')")
     until(plain, lambda: finding(plain, "slot_dropped"))
-    assert "no longer has the slot feed" in run(plain, "events")
+    assert "no longer has slot feed" in run(plain, "events")
     switch_over(plain)
     assert plain.report()["changed"].startswith("a planned change")
     primary.stop()
     primary.start()
     plain.wait_healthy()
-    assert "idle" in finding(plain, "slot_dropped")["text"]
+    assert "was inactive" in finding(plain, "slot_dropped")["text"]
     plain.configure(**{"slots.feed": PERMANENT})
     until(plain, lambda: all(has_slot(node, "feed") for node in plain.nodes))
     assert finding(plain, "slot_dropped"), "its consumer would go on with a gap"
@@ -267,7 +267,7 @@ def test_a_consumer_that_is_ahead_is_named_until_a_new_one_begins(protected):
     with consumer("1/0"):
         until(protected, lambda: "consumer_ahead:orders" in run(protected, "clear"))
     primary = switch_over(protected)
-    assert "came back from 1/0" in finding(protected, "consumer_ahead")["text"]
+    assert "reconnected at 1/0" in finding(protected, "consumer_ahead")["text"]
     until(protected, lambda: not primary.query("SELECT 1 FROM pg_replication_slots WHERE active AND slot_name = 'orders'"))
     with consumer("0/0"):
         until_ok(protected)
@@ -299,7 +299,7 @@ def test_a_forced_failover_says_what_it_has_lost(build):
         until(herd, lambda: herd.key("status")["optime"] >= written)
         primary.kill_everything()
         behind.start()
-        until(herd, lambda: "has not received are lost" in herd.ctl("failover", "--candidate", behind.name, "--dry-run").stderr, 60)
+        until(herd, lambda: "has not received will be lost" in herd.ctl("failover", "--candidate", behind.name, "--dry-run").stderr, 60)
         until(herd, lambda: herd.ctl("failover", "--candidate", behind.name, "--force").returncode == 0, 60)
         until(herd, lambda: "a forced failover" in (herd.report()["changed"] or ""))
-        assert "lost at least 3." in herd.report()["changed"] and "without at least 3" in run(herd, "events")
+        assert "lost at least 3." in herd.report()["changed"] and "losing at least 3" in run(herd, "events")

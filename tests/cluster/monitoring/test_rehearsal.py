@@ -80,8 +80,8 @@ def in_shop(node, statement):
 
 @pytest.mark.parametrize("check, words, harm, repair", [
     ("replication_login", "password", "ALTER ROLE replication PASSWORD 'x'", f"ALTER ROLE replication PASSWORD '{PASSWORDS['replication']}'"),
-    ("replication_login", "as replication at n", "ALTER ROLE replication NOREPLICATION", "ALTER ROLE replication REPLICATION"),
-    ("agent_login", "as postgres at its own server", "ALTER ROLE postgres VALID UNTIL '2001-01-01'", "ALTER ROLE postgres VALID UNTIL 'infinity'"),
+    ("replication_login", "as replication on n", "ALTER ROLE replication NOREPLICATION", "ALTER ROLE replication REPLICATION"),
+    ("agent_login", "as postgres on its own server", "ALTER ROLE postgres VALID UNTIL '2001-01-01'", "ALTER ROLE postgres VALID UNTIL 'infinity'"),
     ("rewind_login", "too many connections", "ALTER ROLE rewind CONNECTION LIMIT 0", "ALTER ROLE rewind CONNECTION LIMIT -1"),
     ("rewind_login", "pg_stat_file", "REVOKE ALL ON FUNCTION pg_stat_file(text, bool) FROM rewind", "GRANT ALL ON FUNCTION pg_stat_file(text, bool) TO rewind"),
 ], ids=["password", "attribute", "expired", "limit", "grant"])
@@ -95,7 +95,7 @@ def test_the_pg_hba_of_a_standby_is_named_without_filling_its_log(herd):
     [standby] = herd.replicas()
     reconfigure(standby, pg_hba=[line for line in ACCESS if "replication" not in line])
     [cause] = named(herd, "replication_login")
-    assert cause["member"] == herd.leader().name and f"as replication at {standby.name}: no pg_hba.conf entry" in cause["text"]
+    assert cause["member"] == herd.leader().name and f"as replication on {standby.name}: no pg_hba.conf entry" in cause["text"]
     for _ in range(60):
         assert "pg_hba" in herd.leader().get("/matriarch/status")[1]
     assert standby.log.read_text().count("no pg_hba.conf entry") <= 3
@@ -121,7 +121,7 @@ def test_a_file_that_a_reload_has_refused(herd):
     standby.process.send_signal(signal.SIGHUP)
     assert named(herd, "file_refused")[0]["member"] == standby.name
     refused = herd.ctl("reload", herd.scope, standby.name, "--force", node=herd.leader())
-    assert refused.returncode == 1 and "the old settings stay in force" in refused.stderr
+    assert refused.returncode == 1 and "the previous settings remain in effect" in refused.stderr
     reconfigure(standby)
 
 
@@ -193,7 +193,7 @@ def test_a_library_that_the_standby_lacks_or_has_in_another_version(herd):
     shutil.copy(library, primary.directory / "own.so")
     in_shop(primary, "CREATE EXTENSION hstore; CREATE FUNCTION autoinc() RETURNS trigger LANGUAGE c AS 'own'")
     [cause] = named(herd, "library_missing")
-    assert (cause["member"], cause["text"]) == (standby.name, "lacks the library own, which the database shop needs")
+    assert (cause["member"], cause["text"]) == (standby.name, "lacks the library own, which database shop needs")
     (standby.directory / "own.so").write_bytes(b"another")
     psql(standby, RELOAD)
     named(herd, "libraries_differ")
@@ -211,7 +211,7 @@ def test_a_collation_counts_when_it_is_in_use(herd):
     named(herd)
     in_shop(herd.leader(), "CREATE TABLE names (name text COLLATE german PRIMARY KEY)")
     cause = named(herd, "collation_version")[0]
-    assert "public.german, but the database shop was sorted by 1.0" in cause["text"]
+    assert "public.german, but database shop was sorted with version 1.0" in cause["text"]
     in_shop(herd.leader(), cause["next"][0].split("then ")[1])
 
 
@@ -221,14 +221,14 @@ def test_a_database_whose_locale_the_host_lacks(herd):
     system.wait_until(lambda: len(named(herd, "database_closed")) == len(herd.nodes), 20, "each member is named")
     assert herd.leader() is primary
     for cause in named(herd, "database_closed"):
-        assert "the database abroad" in cause["text"] and "install that locale" in cause["next"][0]
+        assert "database abroad" in cause["text"] and "install that locale" in cause["next"][0]
     psql(herd.leader(), "DROP DATABASE abroad")
 
 
 def test_a_slot_that_holds_wal_until_it_is_lost(herd):
     primary = herd.leader()
     psql(primary, "SELECT pg_create_physical_replication_slot('forgotten', true)", *["SELECT txid_current()", "SELECT pg_switch_wal()"] * 10)
-    assert "forgotten, which nobody reads" in named(herd, "slot_holds_wal")[0]["text"]
+    assert "forgotten, which is inactive" in named(herd, "slot_holds_wal")[0]["text"]
     herd.wait_healthy()
     herd.configure(**{"postgresql.parameters.max_slot_wal_keep_size": "128MB"})
     system.wait_until(lambda: psql(primary, "CHECKPOINT", "SELECT bool_or(wal_status = 'lost') FROM pg_replication_slots"), 20, "it is lost")

@@ -100,14 +100,14 @@ def test_a_pile_up_behind_a_pooler_is_named_and_the_advice_ends_it(way, herd, se
         root = pooled.open(application_name="forgetful").begin("SELECT * FROM orders")
         waiting = pooled.pile_up("orders", readers=POOL_SIZE - 2 + 23, at_server=POOL_SIZE - 2)
         cause = finding(herd, "lock_queue")
-        assert cause["text"].startswith(f"has 7 sessions that wait for locks behind session {root.pid} (user postgres, database postgres, "
-                                        "application forgetful), idle in a transaction for ")
+        assert cause["text"].startswith(f"has 7 sessions waiting for locks, blocked by session {root.pid} (user postgres, database postgres, "
+                                        "application forgetful), idle in transaction for ")
         assert cause["severity"] == "risk" and cause["steps"][0]["sql"] in herd.says("status", code=1)
 
         shown = herd.do("top")
         assert re.search(rf"Locks on {sessions.node.name}: 7 sessions .*\n.*\n  {root.pid} .* idle in transaction .* forgetful .*FROM orders.*\n"
                          r"  `- \d+ .* waits: AccessExclusive .* ALTER TABLE.*\n    `- \d+ .* waits: AccessShare .* SELECT count", shown)
-        assert f"pgbouncer at 127.0.0.1:{way.port}: 23 of 31 clients wait" in shown
+        assert f"pgbouncer at 127.0.0.1:{way.port}: 23 of 31 clients waiting" in shown
         assert re.search(rf"\n  {herd.replicas()[0].name} +standby +\d+ of 60 .* behind +[\d.]+ .B \(\d+ %\)\n", shown)
 
         [step] = cause["steps"]
@@ -126,7 +126,7 @@ def test_the_wait_of_a_parallel_worker_is_its_leaders(herd, sessions):
     sessions.wait_until_blocked(2)
     assert sessions.node.query("SELECT DISTINCT backend_type FROM pg_stat_activity WHERE wait_event_type = 'Lock'") == [("parallel worker",)]
     assert queue_of(herd, 2)["sessions"][0]["pid"] == root.pid
-    cause = finding(herd, "lock_queue", f"has 2 sessions that wait for locks behind session {root.pid} ")
+    cause = finding(herd, "lock_queue", f"has 2 sessions waiting for locks, blocked by session {root.pid} ")
     sessions.node.query(cause["steps"][0]["sql"])
     assert [report.finish().cursor.fetchall() for report in reports] == [[(1,)]] * 2
     wait_until_gone(herd, "lock_queue")
@@ -149,7 +149,7 @@ def test_a_session_that_has_gone_on_to_another_transaction_is_not_ended(herd, se
     root = sessions.open().begin("SELECT * FROM orders")
     [alter] = sessions.pile_up("orders", readers=0)
     queue = queue_of(herd, waiting=1)
-    assert "nobody was ended" in herd.says("top", "--end", root.pid, code=1, input="n\n")
+    assert "no session was terminated" in herd.says("top", "--end", root.pid, code=1, input="n\n")
     assert "PID@TIME" in herd.says("top", "--end", root.pid, "--force", code=2)
     assert "Would send" in herd.do("top", "--end", root.pid, "--dry-run")
     root.send("COMMIT").finish().begin("SELECT 1")
@@ -176,9 +176,9 @@ def test_a_commit_that_waits_for_its_standby_is_never_ended(herd, sessions):
     try:
         root.send("COMMIT")
         activity = activity_when(herd, lambda told: told["lock_queues"][0]["sessions"][0]["wait_event"] == "SyncRep")
-        assert activity["lock_queues"][0]["to_end"] == [] and "mend the synchronous standby" in herd.do("top")
+        assert activity["lock_queues"][0]["to_end"] == [] and "fix the synchronous standby" in herd.do("top")
         assert sessions.node.query(advice["next"]["action"]) == []
-        assert "waits for a synchronous standby" in herd.says("top", "--end", *advice["to_end"], "--force", code=1)
+        assert "is waiting for a synchronous standby" in herd.says("top", "--end", *advice["to_end"], "--force", code=1)
         assert sessions.node.query("SELECT card FROM orders") == [("none",)]
     finally:
         system.send(receiver, signal.SIGCONT)
@@ -236,7 +236,7 @@ def test_queries_are_only_for_an_admin_and_stay_text(herd, sessions):
             told = by_hand.send(node, "GET", path, login)
             assert told.status_code == 200 and str(root.pid) in told.text and not re.search('orders|payroll|"client": "|"query"', told.text)
     for path in ("/matriarch/status", "/matriarch/report"):
-        assert f"behind session {root.pid}, idle" in (told := node.get(path, timeout=30)[1]) and "payroll" not in told
+        assert f"blocked by session {root.pid}, idle" in (told := node.get(path, timeout=30)[1]) and "payroll" not in told
     assert "application payroll" in herd.says("status", code=1) and "payroll" not in herd.says("status", "--public", code=1)
     [session] = queue_of(herd, waiting=2)["to_end"]
     for login, status in ((None, 401), (OPERATOR, 403)):

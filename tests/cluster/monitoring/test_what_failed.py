@@ -28,9 +28,9 @@ def test_a_setting_that_keeps_one_member_down_is_not_tried_on_the_others(build):
 
         done = herd.ctl("restart", herd.scope, "--pending", "--force")
         assert done.returncode != 0
-        assert f"{standby.name} does not start, and the others may not either" in done.stderr
+        assert f"{standby.name} fails to start, and the other members may fail in the same way" in done.stderr
         done = herd.ctl("restart", herd.scope, "--scheduled", "2100-01-01T00:00+00:00", "--force")
-        assert "restart at the same moment" in done.stderr
+        assert "will restart at the same time" in done.stderr
         assert leader.postmaster() == postmaster
 
 

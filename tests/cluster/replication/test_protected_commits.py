@@ -45,7 +45,7 @@ def library_of(herd):
 
 def test_a_restart_turns_it_on_and_leaves_no_trace(herd):
     told = herd.ctl("edit-config", "--force", "-s", "matriarch.protect_commits=true").stdout
-    assert "needs a restart for matriarch.protect_commits" in told
+    assert "Changing matriarch.protect_commits requires a restart" in told
     system.wait_until(lambda: all(node.status().get("pending_restart") for node in herd.nodes), 20, "the restart is pending")
     assert "commits_unprotected" not in causes(herd)
     herd.do("rolling-restart", "--force", timeout=120)
@@ -65,7 +65,7 @@ def test_taking_the_own_library_out_needs_a_restart(herd):
         system.wait_until(lambda: all(node.status().get("pending_restart") is is_pending for node in herd.nodes), 20, f"pending_restart is {is_pending}")
 
 
-@pytest.mark.parametrize("replacement, said", [(None, "is installed"), ("/etc/passwd", "does not load"), ("auto_explain.so", "does not load")])
+@pytest.mark.parametrize("replacement, said", [(None, "is not installed"), ("/etc/passwd", "could not load"), ("auto_explain.so", "could not load")])
 def test_a_library_that_is_missing_or_does_not_fit_is_left_out(herd, replacement, said):
     library, standby = library_of(herd), herd.replicas()[0]
     kept = library.rename(library.with_suffix(".kept"))
@@ -99,7 +99,7 @@ def started_by(herd, script):
 
 def test_a_start_that_fails_with_it_is_repeated_without(herd):
     with started_by(herd, "exit 1") as standby:
-        assert not is_protected(standby) and "with it, PostgreSQL ended" in causes(herd)["commits_unprotected"]
+        assert not is_protected(standby) and "with the module loaded, PostgreSQL exited" in causes(herd)["commits_unprotected"]
 
 
 def test_another_library_that_is_taken_out_between_two_tries_is_not_blamed_on_it(herd):
@@ -134,7 +134,7 @@ def test_status_tells_what_consumers_are_promised_and_names_one_that_is_ahead(he
     herd.configure(**{"slots.changes": "{type: logical, database: postgres, plugin: test_decoding}"})
     system.wait_until(lambda: all('"name":"changes"' in node.get("/matriarch/status")[1].replace(" ", "") for node in herd.nodes), 90, "all have the slot")
     herd.wait_healthy()
-    system.wait_until(lambda: any((one["text"] or "").startswith("consumers get only what") for one in herd.report()["promises"]), 20, lambda: herd.report())
+    system.wait_until(lambda: any((one["text"] or "").startswith("logical consumers receive only what") for one in herd.report()["promises"]), 20, lambda: herd.report())
     assert [(one["slot"], one["member"]) for one in herd.report()["consumers"]] == [("changes", old.name)]
     assert 'matriarch_consumer_lag_bytes{scope="protected"' in old.get("/metrics")[1]
 
@@ -142,7 +142,7 @@ def test_status_tells_what_consumers_are_promised_and_names_one_that_is_ahead(he
     new = herd.wait_healthy()
     assert new is not old and "consumer_ahead" not in causes(herd)
     ahead = consumer(new, "changes", start_lsn="1/0")
-    system.wait_until(lambda: "came back from 1/0" in causes(herd).get("consumer_ahead", ""), 20, lambda: causes(herd))
+    system.wait_until(lambda: "reconnected at 1/0" in causes(herd).get("consumer_ahead", ""), 20, lambda: causes(herd))
     ahead.connection.close()
     herd.configure(slots="null")
     system.wait_until(lambda: "consumer_ahead" not in causes(herd), 40, lambda: causes(herd))
@@ -197,10 +197,10 @@ def test_a_lost_slot_stays_lost_and_a_consumer_that_goes_on_with_a_new_one_is_na
         consumer(primary, "weekly", start_lsn=read_to)
 
     primary.query("SELECT pg_drop_replication_slot('weekly')")
-    system.wait_until(lambda: herd.ctl("events").stdout.count("made the slot weekly") == 2, 20, "it is made anew")
+    system.wait_until(lambda: herd.ctl("events").stdout.count("created slot weekly") == 2, 20, "it is made anew")
     late = consumer(primary, "weekly", start_lsn=read_to)
     read_to = re.sub(r"/0*(?=.)", "/", read_to)  # PostgreSQL 19 fills it up with zeros
-    system.wait_until(lambda: f"came back from {read_to}" in causes(herd).get("consumer_ahead", ""), 20, lambda: causes(herd))
+    system.wait_until(lambda: f"reconnected at {read_to}" in causes(herd).get("consumer_ahead", ""), 20, lambda: causes(herd))
     system.wait_until(lambda: slots_named(herd, "weekly", "wal_status") == ["reserved"] * 3, 90, "the lost copies are replaced")
     herd.wait_healthy()
     herd.configure(**{"slots.weekly.plugin": "pgoutput"})

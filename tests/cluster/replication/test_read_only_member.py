@@ -44,8 +44,8 @@ def test_the_leader_and_the_last_standby_keep_their_role(herd):
     assert "switchover" in herd.says("read-only", herd.leader().name, "on", code=1)
     assert "--before-join" in herd.says("read-only", "n4", "on", code=1)
     herd.do("read-only", "n3", "on")
-    assert "no standby could take over" in herd.says("read-only", other.name, "on", code=1)
-    assert herd.do("read-only") == "n3: read-only, for reports of up to 4 h\n"
+    assert "is the only standby that can be promoted" in herd.says("read-only", other.name, "on", code=1)
+    assert herd.do("read-only") == "n3: read replica, for queries of up to 4 h\n"
     assert herd.candidate() is other
     assert "read-only n3 off" in herd.says("switchover", "--candidate", "n3", "--force", code=1)
 
@@ -60,7 +60,7 @@ def test_a_report_outlasts_vacuum_a_lock_and_a_switchover(herd):
     herd.leader().query("UPDATE sales SET amount = 2", "VACUUM sales")
     system.wait_until(lambda: reader.query("SELECT min(amount) FROM sales") == [(2,)], 30, "others see new rows meanwhile")
     assert goes_on(report)
-    system.wait_until(lambda: "holds back vacuum" in herd.ctl("status").stdout, 30, lambda: herd.ctl("status").stdout)
+    system.wait_until(lambda: "has held back vacuum" in herd.ctl("status").stdout, 30, lambda: herd.ctl("status").stdout)
     assert not [cause for cause in herd.causes().values() if "n3" in cause["text"]]
 
     herd.leader().query("ALTER TABLE sales ADD note text")
@@ -83,7 +83,7 @@ def test_readers_behind_replay_are_told_of_the_report_that_it_waits_for(herd):
         for session in later:
             session.send("SELECT count(*) FROM sales")
         cause = system.wait_until(lambda: herd.causes().get("lock_queue"), 60, lambda: herd.ctl("status").stdout, every_s=1)
-        assert f"behind session {report.pid}," in cause["text"]
+        assert f"blocked by session {report.pid}," in cause["text"]
         assert reader.query(cause["steps"][0]["sql"]) == [(True,)]
         assert [session.finish().cursor.fetchone() for session in later] == [(ROWS,)] * 2
 

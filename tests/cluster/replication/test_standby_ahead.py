@@ -92,7 +92,7 @@ def test_one_without_data_checksums_is_not_rewound_from_one_with(build):
         ahead.start()
         herd.wait_healthy()
         fail_over_past(herd, ahead)
-        system.wait_until(lambda: "has data checksums, and this member has none" in herd.ctl("why", ahead.name).stdout, 40, "the rewind is refused")
+        system.wait_until(lambda: "has data checksums enabled, but this member does not" in herd.ctl("why", ahead.name).stdout, 40, "the rewind is refused")
         assert "matriarch reinit" in herd.ctl("why", ahead.name).stdout
         system.wait_until(lambda: f"reinit {herd.scope} {ahead.name}" in herd.ctl("status").stdout, 40, "status names the way out")
         assert re.search(r"checksum version: +0", system.run([system.POSTGRES_BIN / "pg_controldata", ahead.data]).stdout), "its data is as it was"

@@ -27,7 +27,7 @@ def test_who_was_outside_leads_only_by_a_failover(build, mode):
         lose_with_the_record(herd, herd.wait_healthy(90), herd.candidate())
         rule = "[votes-missing]" if mode == "quorum" else "[outside-sync]"
         system.wait_until(lambda: rule in outside.log.read_text(), 30, lambda: f"it stands back{herd.diagnosis}")
-        assert "/sync has vanished" in outside.log.read_text() and not outside.is_leader()
+        assert "/sync has disappeared" in outside.log.read_text() and not outside.is_leader()
         outside.kill_everything()
         outside.log.unlink()
         outside.start()

@@ -41,7 +41,7 @@ def test_it_is_named_with_a_command_that_keeps_it(build):
             command = warning[warning.index("edit-config"):].splitlines()[0]
             status = herd.ctl("status").stdout
             print(status)
-            assert "logical slot capture" in status and command in status and "refuses writes" not in status
+            assert "logical slot capture" in status and command in status and "rejects writes" not in status
             assert herd.ctl(*shlex.split(command), "--force").returncode == 0
             assert unkept(herd) == []
             system.wait_until(lambda: (standby.data / "pg_replslot/capture").exists(), 60, "the standby has a copy")

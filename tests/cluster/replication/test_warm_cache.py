@@ -88,5 +88,5 @@ def test_a_file_that_cannot_be_read_is_named_and_blocks_no_switchover(herd):
     file_of(successor, "cold").chmod(0)
     primary.query("SELECT count(*) FROM cold")
     system.wait_until(lambda: "Permission denied" in herd.causes().get("cache_not_warmed", {}).get("text", ""), 90, "status names it", every_s=1)
-    assert "is not warmed" in herd.says("switchover", "--force")
+    assert "could not warm the cache of" in herd.says("switchover", "--force")
     file_of(successor, "cold").chmod(0o600)

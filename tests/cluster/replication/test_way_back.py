@@ -37,7 +37,7 @@ def test_damaged_lock_files_are_removed(build):
                 leave(node, socket_lock(node), of_socket)
                 node.start()
                 herd.wait_healthy()
-        assert node.log.read_text().count("removed the lock file") == 6
+        assert node.log.read_text().count("removed the stale lock file") == 6
 
         elsewhere = system.owned_directory(herd.work / "a b")
         node.query(f"ALTER SYSTEM SET unix_socket_directories = '{node.directory}', '{elsewhere}'")
@@ -88,7 +88,7 @@ def test_a_lock_file_that_may_be_in_use_stays(build):
             system.wait_until(lambda: socket_lock(node).exists() and "ready" in (node.data / "postmaster.pid").read_text(), 30, "the server runs")
             leave(node, node.data / "postmaster.pid", "")
             node.start()
-            status_with(herd, "works in the data directory")
+            status_with(herd, "is using the data directory")
             assert (node.data / "postmaster.pid").read_text() == ""
         finally:
             by_hand.send_signal(signal.SIGINT)
@@ -132,7 +132,7 @@ def test_a_copy_that_stalls_is_made_again_with_its_tablespace(build, sender):
         [stopped] = system.wait_until(lambda: first.query(f"SELECT pid FROM pg_stat_replication WHERE state = '{sender}'"), 10, "the sender")
         system.send(stopped, signal.SIGSTOP)
         try:
-            status_with(herd, "the copy from n1 has made no progress")
+            status_with(herd, "the base backup from n1 has made no progress")
             system.wait_until(second.is_streaming, 100, second.tail)
         finally:
             system.send(stopped, signal.SIGCONT)

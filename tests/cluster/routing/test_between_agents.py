@@ -50,7 +50,7 @@ def test_nor_after_the_guardian_has_replaced_itself(herd):
     """As a package does it."""
     primary = herd.wait_healthy()
     system.send([primary.guardian()], signal.SIGUSR2)
-    system.wait_until(lambda: "replaced itself" in primary.log.read_text(), 10, "the guardian is replaced")
+    system.wait_until(lambda: "re-executed" in primary.log.read_text(), 10, "the guardian is replaced")
     time.sleep(1)
     assert answers_after_a_kill(primary, "/primary") == {200}
 

@@ -37,7 +37,7 @@ def cut_off(herd, groups):
         neighbours(nodes, "replace", "lladdr", "02:00:00:00:ff:ff")
     with pytest.raises(psycopg2.OperationalError):
         waiting.cursor().execute("CREATE TABLE unconfirmed ()")
-    system.wait_until(lambda: "PostgreSQL has ended" in leader.log.read_text()[said:], 10, "its server has stopped")
+    system.wait_until(lambda: "PostgreSQL has exited" in leader.log.read_text()[said:], 10, "its server has stopped")
     assert "[cut-off]" in leader.log.read_text()[said:]
     return leader, said
 

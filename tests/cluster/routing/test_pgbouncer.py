@@ -86,7 +86,7 @@ def test_a_transaction_that_lasts_fails_alone(way):
     with pytest.raises(psycopg2.Error):
         lasting.commit()
     assert bench.failed == []
-    assert "outlast matriarch.pgbouncer.pause_timeout" in way.herd.ctl("events").stdout
+    assert "take longer than matriarch.pgbouncer.pause_timeout" in way.herd.ctl("events").stdout
 
 
 @pytest.mark.long
@@ -96,7 +96,7 @@ def test_a_pgbouncer_that_hangs_prevents_no_switchover(way):
         switch_over(way.herd)
     finally:
         way.main.send_signal(signal.SIGCONT)
-    assert "goes on without a PAUSE" in way.herd.ctl("events").stdout
+    assert "continuing without PAUSE" in way.herd.ctl("events").stdout
 
 
 @pytest.mark.long
@@ -114,7 +114,7 @@ def test_the_pause_of_a_lost_node_is_ended_by_its_successor(way):
         bench.wait_for_commits(50)
         asking.join()
         lasting.close()
-    assert "was left paused: resumed" in successor.log.read_text()
+    assert "had been left paused, and was resumed" in successor.log.read_text()
     leader.start()
 
 

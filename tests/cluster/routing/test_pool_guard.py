@@ -100,7 +100,7 @@ def test_the_end_of_a_pipeline_whose_beginning_was_lost_commits_nothing(server, 
     script = f"SET matriarch.transaction_pool = 'TimeZone';\n{body}\n"
     done = subprocess.run([system.POSTGRES_BIN / "pgbench", "-n", "-t1", "-Mextended", "-f-", "-Upostgres", "-h", server.directory, "postgres"],
                           input=script, text=True, capture_output=True, timeout=30)
-    assert ("lost its beginning" in done.stderr) == (rows == 0), done.stderr
+    assert ("lost its BEGIN" in done.stderr) == (rows == 0), done.stderr
     assert len(server.ask("DELETE FROM rows RETURNING n")) == rows
 
 

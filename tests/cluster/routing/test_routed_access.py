@@ -186,7 +186,7 @@ def test_only_a_new_transaction_pool_needs_a_version_that_keeps_pipelines_whole(
     done = host.route(*words)
     assert (done.returncode == 0) == (version_of(system.PGBOUNCER) >= (1, 21)), done.stderr
     if done.returncode != 0:
-        assert "Debian 13 has one" in done.stderr and ask(herd, host.pools["transaction"]) is None
+        assert "from Debian 13" in done.stderr and ask(herd, host.pools["transaction"]) is None
         system.stdout_of(host.route(*words, "--risk-partial-pipelines"))
 
 

@@ -145,7 +145,7 @@ def test_the_address_stays_while_the_programs_are_replaced(way):
     with Client(way, first_id=time.monotonic_ns(), pause_s=0.01) as client:
         client.wait_for_acks(20, 30)
         leader.process.send_signal(signal.SIGUSR2)
-        system.wait_until(lambda: "replaced itself" in leader.tail(), 10, "the guardian is replaced")
+        system.wait_until(lambda: "re-executed" in leader.tail(), 10, "the guardian is replaced")
         system.send(leader.agent(), signal.SIGKILL)
         client.wait_for_acks(500, 30)  # longer than the address lasts unless it is renewed
     monitor.kill()
@@ -161,7 +161,7 @@ def test_a_node_that_could_not_hold_it_says_why(way):
     node.stop()
     own = node.extra["matriarch"]
     good, prefix = own["vip"], node.prefix
-    for change, words in (({"interface": "eth7"}, "no interface eth7"), ({"address": f"{node.host}/24"}, "already"), ({"address": way.host}, "length of its prefix")):
+    for change, words in (({"interface": "eth7"}, "no interface eth7"), ({"address": f"{node.host}/24"}, "already"), ({"address": way.host}, "with a prefix length")):
         own["vip"] = good | change
         code, said = node.run_to_its_end()
         assert code == 1 and words in said, said

@@ -107,9 +107,9 @@ def test_a_document_with_masks_keeps_the_real_values(herd, tmp_path):
 def test_a_mask_that_stands_for_nothing_is_never_stored(herd):
     before, edited = stored(herd), {"postgresql": {"pg_hba": [*HBA, re.sub(f"{SECRET}.*", "***", LDAP).replace("10.9", "10.7")]}}
     refusal = send(herd.leader(), "PATCH", "/config", LOGIN, json=edited)
-    assert refusal.status_code == 400 and "postgresql.pg_hba has the mask" in refusal.text
+    assert refusal.status_code == 400 and "postgresql.pg_hba contains the mask" in refusal.text
     done = herd.ctl("edit-config", "--force", "--apply", "-", input=json.dumps(edited))
-    assert done.returncode == 1 and "postgresql.pg_hba has the mask" in done.stderr
+    assert done.returncode == 1 and "postgresql.pg_hba contains the mask" in done.stderr
     assert stored(herd) == before
 
 

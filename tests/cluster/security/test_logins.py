@@ -88,7 +88,7 @@ def test_a_lock_out_is_named_and_refused(herd):
     assert "would lock out rewind" in herd.says("hba", "add", "--before=3", "host all rewind all reject", "--force", code=1)
     assert "has no effect" in herd.says("hba", "add", "host all rewind all reject", "--dry-run")
     said = herd.says("edit-config", "--dry-run", "-s", "postgresql.pg_hba_primary=[host all all all md5, hots]")
-    assert "would lock out replication" in said and "keep PostgreSQL from starting" in said
+    assert "would lock out replication" in said and "prevent PostgreSQL from starting" in said
     assert [found["lines"] for found in json.loads(herd.says("hba", "list", "--json"))["lists"]] == [LINES]
 
 
@@ -97,7 +97,7 @@ def test_a_connected_application_is_not_shut_out_unasked(herd):
     leader.query("CREATE ROLE staff; CREATE ROLE clerks IN ROLE staff; CREATE USER clerk PASSWORD 'secret' IN ROLE clerks")
     herd.says("hba", "add", own_users, "--force")
     with closing(psycopg2.connect(host=leader.host, port=leader.postgres_port, user="clerk", password="secret", dbname="postgres")):
-        assert "would lock out a client that is connected now (user clerk" in herd.says("hba", "remove", LINES[2], "--force", code=1)
+        assert "would lock out a connected client (user clerk" in herd.says("hba", "remove", LINES[2], "--force", code=1)
         assert "user clerk" in herd.says("hba", "add", "--first", "host all +staff all reject", "--dry-run")
         assert "user clerk" in herd.says("hba", "remove", LINES[2], "--allow-lock-out", "--dry-run")
         herd.says("hba", "add", of_group, "--force")
@@ -123,10 +123,10 @@ def test_a_line_is_refused_if_postgresql_would_refuse_it(herd):
 
 def test_what_only_postgresql_can_judge_is_taken_back(herd):
     own, line = herd.nodes[1], "host shop @nobody 10.0.0.0/24 md5"
-    assert "was taken back" in herd.says("edit-config", "--force", "-s", f"postgresql.pg_hba={json.dumps([line, *LINES])}", code=1)
+    assert "was rolled back" in herd.says("edit-config", "--force", "-s", f"postgresql.pg_hba={json.dumps([line, *LINES])}", code=1)
     see(own, lambda: all(hba_of(node) == LINES for node in herd.nodes))
     reload(own, "postgresql", pg_hba=LINES)
-    assert "was taken out again" in herd.says("hba", "add", line, "--force", code=1)
+    assert "was removed again" in herd.says("hba", "add", line, "--force", code=1)
     see(own, lambda: all(hba_of(node) == LINES for node in herd.nodes))
     reload(own, "postgresql", pg_hba=None)
 
@@ -136,7 +136,7 @@ def test_lines_that_differ_only_in_a_secret_are_told_apart(herd):
     reload(own, "postgresql", pg_hba=LINES)
     for secret in ("spring", "summer", "autumn"):
         herd.says("hba", "add", line(secret), "--force")
-    assert "several lines" in herd.says("hba", "remove", line("***"), "--force", code=1)
+    assert "several matching lines" in herd.says("hba", "remove", line("***"), "--force", code=1)
     herd.says("hba", "remove", "5", "--force")
     herd.says("hba", "remove", line("autumn"), "--force")
     see(own, lambda: all(hba_of(node) == [*LINES, line("spring")] for node in herd.nodes))
@@ -195,7 +195,7 @@ def test_the_steps_are_printed_where_a_file_is_not_ours(herd):
     node.file.write_text("# Ansible managed\n" + text)
     said = herd.says("rotate-password", "--force", code=1)
     node.file.write_text(text)
-    assert "another program manages it" in said and "1. On every node, put next_password" in said
+    assert "is marked as managed by another program" in said and "1. On every node, add next_password" in said
     assert all(passwords(node) == before for node in herd.nodes)
 
 
@@ -233,5 +233,5 @@ def test_failover_rewind_and_copy_work_in_the_middle_of_a_rotation(build):
         assert "pg_rewind" in old.log.read_text()
         herd.says("reinit", old.name, "--force", "--wait")
         herd.wait_healthy(120)
-        assert "finishes an earlier rotation" in herd.says("rotate-password", "--force")
+        assert "completed an earlier, unfinished rotation" in herd.says("rotate-password", "--force")
         assert_rotated(herd, before)

@@ -13,7 +13,7 @@ def test_no_cluster_is_founded_with_one(build):
         node.extra["restapi"] = {"authentication": {"username": "operator", "password": "CHANGE-ME"}}
         code, said = node.run_to_its_end()
         assert code != 0 and not (node.data / "PG_VERSION").exists()
-        assert "restapi.authentication.password" in said.partition("no cluster is founded")[2]
+        assert "restapi.authentication.password" in said.partition("cannot initialize a cluster")[2]
 
 
 def test_a_cluster_that_has_one_serves_at_risk(build):

@@ -50,7 +50,7 @@ def test_members_with_different_passwords_are_named(herd):
     edit(other, lambda settings: settings["restapi"].update(authentication=LOGIN | {"password": "another"}))
     assert reload(other, LOGIN["password"]) == 202
     system.wait_until(lambda: "api_logins_differ" in herd.causes(), 30, "status names the difference")
-    assert "reload the service on each host" in herd.says("reload", "--force", code=1)
+    assert "Reload the service on each host" in herd.says("reload", "--force", code=1)
     before = [node.file.read_text() for node in herd.nodes]
     assert other.name in herd.says("rotate-secrets", "--force", code=1)
     assert [node.file.read_text() for node in herd.nodes] == before
@@ -62,7 +62,7 @@ def test_members_with_different_passwords_are_named(herd):
 def test_a_file_that_cannot_be_written_changes_nothing(herd):
     before = [node.file.read_text() for node in herd.nodes]
     herd.nodes[2].file.write_text("# managed by hand\n" + before[2])
-    assert "another program manages it" in herd.says("rotate-secrets", "--force", code=1)
+    assert "is marked as managed by another program" in herd.says("rotate-secrets", "--force", code=1)
     herd.nodes[2].file.write_text(before[2])
     assert "give the store a second secret" in herd.says("rotate-secrets", "--dry-run")
     assert [node.file.read_text() for node in herd.nodes] == before
@@ -96,7 +96,7 @@ def test_the_old_secret_and_password_are_refused_afterwards(herd):
     outsider = Witness(herd, 9)
     outsider.start()
     try:
-        system.wait_until(lambda: all("which calls itself n9" in node.log.read_text() for node in herd.nodes), 30, "each member refuses the old secret")
+        system.wait_until(lambda: all("which claims to be n9" in node.log.read_text() for node in herd.nodes), 30, "each member refuses the old secret")
         assert "n9" not in herd.says("store", "status")
     finally:
         outsider.destroy()
@@ -109,9 +109,9 @@ def test_the_old_secret_and_password_are_refused_afterwards(herd):
 def test_the_old_secret_stays_until_the_witness_has_the_new_one(build):
     with running(WitnessedHerd, build) as herd:
         witness = herd.witness
-        assert f"the store of {witness.name}" in herd.says("rotate-secrets", "--force")
+        assert f"the store on {witness.name}" in herd.says("rotate-secrets", "--force")
         system.wait_until(lambda: "renewal_unfinished" in herd.causes(), 30, "status asks for the finish")
-        assert f"the store of {witness.name}" in herd.says("rotate-secrets", "--finish", "--force", code=1)
+        assert f"the store on {witness.name}" in herd.says("rotate-secrets", "--finish", "--force", code=1)
         new = file_of(herd.nodes[0])["embedded"]["second_secret"]
         witness.stop()
         witness.extra = {"embedded": {"secret": new}}

@@ -61,7 +61,7 @@ def test_a_member_takes_a_login_only_while_that_is_optional(herd):
     system.wait_until(lambda: send(node, "POST", "/reload", auth=tuple(LOGIN.values())).status_code == 202, 20, "the login works")
     assert send(node, "POST", "/reload").status_code == 401
     status, text = from_member(patroni, node, "POST", "/matriarch/api-login", LOGIN | {"password": "a second one"})
-    assert status == 409 and "another login" in text
+    assert status == 409 and "already has other credentials" in text
 
 
 def test_patroni_serves_on_without_the_store(herd):

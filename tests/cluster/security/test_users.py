@@ -123,7 +123,7 @@ def test_who_hangs_up_or_lacks_the_role_is_on_record_too(node):
 
 @pytest.mark.parametrize("user, words", [
     ({"role": "boss", "password": "$scrypt$a$b$c"}, "viewer"), ({"role": "admin", "password": "in clear"}, "matriarch hash-password"),
-    ({"role": "admin", "password": "$scrypt$a$b$c"}, "needs restapi.authentication")])
+    ({"role": "admin", "password": "$scrypt$a$b$c"}, "requires restapi.authentication")])
 def test_a_user_that_cannot_work_is_named(build, user, words):
     with Herd(build, size=1) as herd:
         herd.nodes[0].extra = {"matriarch": {"users": {"anna": user}}}
@@ -176,7 +176,7 @@ def test_an_api_that_nothing_guards(build):
         node = herd.nodes[0]
         change(node, "matriarch", insecure_api=None)
         herd.start(90)
-        assert "may change this cluster" in node.log.read_text()
+        assert "can change this cluster" in node.log.read_text()
         refusal = send(node, None, "DELETE", "/restart")
         assert refusal.status_code == 403 and "matriarch.insecure_api: true" in refusal.text
         reload(node, "matriarch", insecure_api=True)

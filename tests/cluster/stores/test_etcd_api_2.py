@@ -43,7 +43,7 @@ def test_a_cluster_is_shared_with_patroni(build):
                 site.wait_healthy(90)
             assert not client.lost(patroni)
         assert "store move --to embedded" in site.ctl("doctor", node=ours).stdout
-        assert "n1: it runs Patroni" in site.ctl("store", "move", "--to", "etcd3", "--force", node=ours).stderr
+        assert "n1: this member runs Patroni" in site.ctl("store", "move", "--to", "etcd3", "--force", node=ours).stderr
 
 
 def test_a_login_a_restarted_agent_and_a_takeover(build):
@@ -59,7 +59,7 @@ def test_a_login_a_restarted_agent_and_a_takeover(build):
         server = primary.postmaster()
         system.send(primary.agent(), signal.SIGKILL)
         system.wait_until(lambda: site.is_healthy() and site.offers_takeover(), 30, lambda: f"a take-over is offered{site.diagnosis}")
-        assert primary.postmaster() == server and "the session has ended" not in primary.log.read_text()
+        assert primary.postmaster() == server and "the session has expired or was closed" not in primary.log.read_text()
         primary.kill_everything()
         assert site.wait_leader(12) is standby
 
@@ -70,5 +70,5 @@ def test_a_server_without_it_is_named(build):
         site.store_section = lambda node: {"etcd": {"host": site.etcd.endpoint}}
         [node] = site.nodes
         node.start()
-        system.wait_until(lambda: "Name the section `etcd3`" in node.tail(), 15, node.tail)
-        assert "does not offer version 2" in site.ctl("list").stderr and not (node.data / "PG_VERSION").exists()
+        system.wait_until(lambda: "Rename the section to `etcd3`" in node.tail(), 15, node.tail)
+        assert "does not offer etcd's v2 API" in site.ctl("list").stderr and not (node.data / "PG_VERSION").exists()

@@ -313,6 +313,6 @@ def test_another_name_written_by_hand(herd):
     with Watch(herd) as watch:
         herd.etcd.put(herd.path("leader"), b"nobody")
         system.wait_until(lambda: not leader.postmaster_is_primary(), 10, lambda: f"{leader.name} is no primary any more{herd.diagnosis}")
-        system.wait_until(lambda: "names nobody under no lease" in leader.log.read_text(), 10, lambda: f"{leader.name} says what is wrong{herd.diagnosis}")
+        system.wait_until(lambda: "names nobody but has no lease" in leader.log.read_text(), 10, lambda: f"{leader.name} says what is wrong{herd.diagnosis}")
         herd.etcd.ctl("del", herd.path("leader"))
         watch.judge()

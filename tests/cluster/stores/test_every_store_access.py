@@ -82,17 +82,17 @@ def test_a_wrong_name(herd):
 
 def test_an_expired_client_certificate(herd):
     expired = herd.authority.issue("expired", user=herd.user, expired=True)
-    assert_refused(herd, by_certificate(herd)._replace(cert=expired), f"our certificate {expired} has ended on")
+    assert_refused(herd, by_certificate(herd)._replace(cert=expired), f"the local certificate {expired} expired on")
 
 
 def test_no_client_certificate(herd):
-    assert_refused(herd, by_certificate(herd)._replace(cert=None), "no client certificate")
+    assert_refused(herd, by_certificate(herd)._replace(cert=None), "no client certificate|embedded.certfile is not set")
 
 
 @pytest.mark.not_on(stores=[GuardedEmbedded])  # its certificate is the login
 def test_a_wrong_or_missing_password(herd):
-    assert_refused(herd, herd.access._replace(password="wrong"), "invalid user ID or password|ACL not found|access rules forbid it|Unauthorized")
-    assert_refused(herd, herd.access._replace(password=None), "no username and password|Permission denied|access rules forbid it|no token")
+    assert_refused(herd, herd.access._replace(password="wrong"), "invalid user ID or password|ACL not found|ACLs deny access|Unauthorized")
+    assert_refused(herd, herd.access._replace(password=None), "no username and password|Permission denied|ACLs deny access|no token")
 
 
 def test_an_expired_server_certificate(herd):

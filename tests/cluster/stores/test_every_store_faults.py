@@ -83,7 +83,7 @@ def test_the_next_agent_goes_on_with_the_lease(living):
         system.send(time_span.leader.agent(), signal.SIGKILL)
         time_span.last(living.lease_s + 1)
     assert living.devices[time_span.leader.name].is_armed
-    assert "the session has ended" not in time_span.leader.log.read_text()
+    assert not re.search("the session has (ended|expired or was closed)", time_span.leader.log.read_text())
 
 
 def test_slow(herd):
@@ -158,7 +158,7 @@ def test_credentials_expired(herd):
 
 
 def test_certificate_expired(herd):
-    assert re.search(r"our certificate \S+ has ended on|certificate has expired", live_through(herd, herd.certificate_expired()))
+    assert re.search(r"the local certificate \S+ expired on|certificate has expired", live_through(herd, herd.certificate_expired()))
 
 
 def test_out_of_reach_in_failsafe_mode(herd):

@@ -26,7 +26,7 @@ def state_on_roster(node, name):
 def lose_a_standby(herd):
     leader, gone = herd.leader(), herd.replicas()[-1]
     wait(herd, lambda: state_on_roster(leader, gone.name) == "present", "it is on the roster")
-    for name, words in ((gone.name, "is alive"), (leader.name, "it leads"), ("n9", "is not a member")):
+    for name, words in ((gone.name, "is still running"), (leader.name, "it holds the leader lock"), ("n9", "is not a member")):
         refused = herd.ctl("member", "remove", name, "--force")
         assert refused.returncode == 1 and words in refused.stderr
     stopped = time.time()
@@ -42,7 +42,7 @@ def assert_it_is_shown(herd, gone, since):
         assert f"{gone.name}  is lost, last seen 2" in herd.ctl(*way, "why", gone.name).stdout
         if isinstance(herd, GuardedEmbedded):
             assert not herd.report(*way)["failover"]["possible"]
-            assert "if one more voting member is lost" in herd.ctl(*way, "status").stdout
+            assert "if one more voting member fails" in herd.ctl(*way, "status").stdout
     assert gone.name not in herd.ctl("list").stdout
     assert herd.ctl("wait", "--for", "streaming=all", "--timeout", "1s").returncode == 4
 
@@ -54,7 +54,7 @@ def remove(herd, gone, others):
     planned = json.loads(herd.ctl("member", "remove", gone.name, "--dry-run", "--json").stdout)
     assert planned["removes"] == {"vote": isinstance(herd, GuardedEmbedded), "slot": True, "row": True}
     assert lost(herd) and slots()
-    for words in ("was removed", "is removed already"):
+    for words in ("was removed", "has already been removed"):
         done = herd.ctl("member", "remove", gone.name, "--force")
         assert done.returncode == 0 and words in done.stdout, done.stderr
     assert not lost(herd)
@@ -77,7 +77,7 @@ def test_a_member_is_lost_removed_and_let_back_in(build, kind):
 
         if kind is not GuardedKubernetes:
             code, said = gone.run_to_its_end(60)
-            assert code == 78 and said.count("and stays off") == 1, said
+            assert code == 78 and said.count("and will not start") + said.count("and will stay stopped") == 1, said
             assert state_on_roster(herd.leader(), gone.name) == "removed"
             assert herd.ctl("member", "allow", gone.name).returncode == 0
         if kind is GuardedEmbedded:

@@ -85,7 +85,7 @@ def test_a_copy_of_a_directory_is_named_by_its_status(herd):
     system.run(["mv", f"{directory}.copy", directory])
     old.start()
     herd.wait_voters(3)
-    assert "is from the past" in old.log.read_text()
+    assert "is outdated" in old.log.read_text()
     system.wait_until(lambda: herd.command(leader, "status").returncode == 0, 20, "all is well again")
 
 

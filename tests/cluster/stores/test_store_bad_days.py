@@ -44,7 +44,7 @@ def test_a_wrong_secret_is_refused_and_named(herd):
     third.extra = {"embedded": {"secret": "not-the-secret-of-the-others"}}
     for store in herd.stores:
         store.start()
-    wait_for_log(first, f"which calls itself {third.name}")
+    wait_for_log(first, f"which claims to be {third.name}")
     wait_for_log(third, "embedded.secret")
     assert not any(herd.status(store).get("has_leader") for store in herd.stores)
     # It tries many times a second; that is said once in a while.
@@ -63,7 +63,7 @@ def test_a_member_whose_secret_changed_is_named_while_the_others_serve(herd):
     third.kill_everything()
     third.extra = {"embedded": {"secret": "mistyped"}}
     third.start()
-    wait_for_log(herd.stores[0], f"which calls itself {third.name}")
+    wait_for_log(herd.stores[0], f"which claims to be {third.name}")
     leader = herd.wait_voters(2)
     herd.put(leader, "k", "v")
     third.kill_everything()
@@ -79,7 +79,7 @@ def test_different_lists_form_nothing(herd):
         store.start()
     assert third.process.wait(30) == 78
     said = third.log.read_text()
-    assert "the lists of nodes differ" in said and "embedded.peers" in said
+    assert "lists of peers differ" in said and "embedded.peers" in said
     assert all(f":{store.raft_port}" in said for store in herd.stores)  # both lists are shown
     for store in herd.stores:
         store.destroy()
@@ -159,7 +159,7 @@ def test_a_corrupt_consensus_directory_is_named_and_left_alone(herd, what):
         words = ["identity.json is missing"]
     elif what == "no log":
         shutil.rmtree(raft)
-        words = ["the log of that cluster is not in"]
+        words = ["that cluster's Raft log is not in"]
     elif what == "metadata":
         for path in raft.glob("metadata*"):
             damage(path, 0)
@@ -191,7 +191,7 @@ def small_disk(herd):
 def test_a_full_disk_is_refused_at_the_start(herd, small_disk):
     victim = herd.stores[0]
     small_disk(victim.directory / "consensus", 8)
-    expect_refusal(victim, "consensus directory", "MiB left", "make room")
+    expect_refusal(victim, "consensus directory", "MiB left", "free disk space")
 
 
 def test_a_disk_that_fills_up_costs_one_member_which_says_so(herd, small_disk):
@@ -209,7 +209,7 @@ def test_a_disk_that_fills_up_costs_one_member_which_says_so(herd, small_disk):
             pass  # full, as meant
     assert victim.process.wait(30) == 1
     assert f"the disk of the consensus directory {directory} is full" in victim.tail(), victim.tail()
-    expect_refusal(victim, "MiB left", "make room", code=1)  # as the guardian would start it again, and again
+    expect_refusal(victim, "MiB left", "free disk space", code=1)  # as the guardian would start it again, and again
     # The others went on; with room it comes back.
     leader = herd.wait_voters(2)
     herd.put(leader, "k", "v")

@@ -25,7 +25,7 @@ def test_status_add_and_remove(herd):
     shown = herd.command(others[0], "status")  # not the leader: asks the others whether they are there
     assert shown.returncode == 0, shown.stderr
     assert all(store.name in shown.stdout for store in herd.stores)
-    assert "leader" in shown.stdout and "does not answer" not in shown.stdout
+    assert "leader" in shown.stdout and "unreachable" not in shown.stdout
 
     # Its own list names nobody that is a member; the invitation lets it in.
     first, second = herd.spares
@@ -33,7 +33,7 @@ def test_status_add_and_remove(herd):
     first.start()
     system.wait_until(lambda: "waiting for" in herd.status(first).get("obstacle", ""), 20, "the newcomer says what it waits for")
     waiting = herd.command(first, "status")
-    assert waiting.returncode == 1 and "NO MEMBER" in waiting.stdout
+    assert waiting.returncode == 1 and "NOT A MEMBER" in waiting.stdout
     added = herd.command(leader, "add", f"{first.host}:{first.raft_port}")
     assert added.returncode == 0, added.stderr
     assert any(member["address"].endswith(f":{first.raft_port}") for member in herd.status(leader)["members"])
@@ -43,7 +43,7 @@ def test_status_add_and_remove(herd):
     herd.wait_voters(5)
 
     declined = herd.command(leader, "remove", first.name, answer="n\n")
-    assert declined.returncode == 1 and "loses its vote" in declined.stdout
+    assert declined.returncode == 1 and "will lose its vote" in declined.stdout
     leader = herd.wait_voters(5)
     for gone in (first, second):
         removed = herd.command(leader, "remove", "--force", gone.name)
@@ -59,7 +59,7 @@ def test_wrong_names_and_addresses_are_named(herd):
     unknown = herd.command(leader, "remove", "--force", "n9")
     assert unknown.returncode == 1 and "no member has the name, address or id 'n9'" in unknown.stderr
     silent = f"127.0.0.1:{herd.ports.take()}"
-    for address, complaint in (("nonsense", "not an address"), (silent, "was not reached")):
+    for address, complaint in (("nonsense", "not an address"), (silent, "could not reach the node at")):
         added = herd.command(leader, "add", address)
         assert added.returncode == 1 and complaint in added.stderr, added.stderr
 
@@ -71,11 +71,11 @@ def test_a_step_that_would_lose_the_quorum_is_refused(herd):
     def refused():
         removed = herd.command(leader, "remove", "--force", alive.name)
         assert removed.returncode == 1, "a living voter of two was taken out"
-        return "no majority" in removed.stderr
+        return "not a quorum" in removed.stderr
 
     # Until it counts as dead the leader may still say that it cannot be done at the moment.
     system.wait_until(refused, 20, "the removal is refused for the quorum's sake")
-    system.wait_until(lambda: "does not answer" in herd.command(leader, "status").stdout, 20, "the leader says who does not answer")
+    system.wait_until(lambda: "unreachable" in herd.command(leader, "status").stdout, 20, "the leader says who does not answer")
     removed = herd.command(leader, "remove", "--force", dead.name)
     assert removed.returncode == 0, removed.stderr
 
@@ -135,14 +135,14 @@ def test_a_lost_quorum_is_recovered_by_hand(herd):
         store.kill_everything()
     system.wait_until(lambda: herd.command(survivor, "status").returncode == 1, 20, "the status has no leader")
     shown = herd.command(survivor, "status").stdout
-    assert "NO LEADER" in shown and shown.count("does not answer") == 2
+    assert "NO LEADER" in shown and shown.count("unreachable\n") == 2
 
     running = herd.command(survivor, "recover", "--force")
     assert running.returncode == 1 and "in use by another process" in running.stderr
     system.send([survivor.process.pid], signal.SIGTERM)
     assert survivor.process.wait(20) == 0
     declined = herd.command(survivor, "recover", answer="n\n")
-    assert declined.returncode == 1 and "Lost is whatever the other members acknowledged" in declined.stdout
+    assert declined.returncode == 1 and "the other members acknowledged but this node did not receive are lost" in declined.stdout
     recovered = herd.command(survivor, "recover", answer="y\n")
     assert recovered.returncode == 0, recovered.stderr
     survivor.start()

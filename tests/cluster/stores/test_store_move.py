@@ -39,7 +39,7 @@ def undisturbed(build, *arguments, members_stay=True, **options):
         assert herd.wait_ready(30) is primary is client.wait_for_acks(20) and [node.postmaster() for node in herd.nodes] == servers
         assert not client.writers[primary].errors and not client.lost(primary)
         assert not members_stay or "Assigning synchronous_standby_names" not in primary.log.read_text()[said:]
-        assert all("next_store" not in node.file.read_text() for node in herd.nodes) and "store move is at" not in herd.ctl("status").stdout
+        assert all("next_store" not in node.file.read_text() for node in herd.nodes) and "store move is in progress" not in herd.ctl("status").stdout
 
 
 def begin(node, *words):
@@ -85,7 +85,7 @@ def test_to_the_embedded_store_and_back(build, store):
     with undisturbed(build, store) as (herd, primary):
         [section], configuration = herd.store_section(primary), herd.ctl("show-config").stdout
         for to in ("embedded", section, "embedded"):
-            assert "will find no leader there" in move(herd.nodes[1], "--to", to)
+            assert "will no longer find a leader there" in move(herd.nodes[1], "--to", to)
             wait_for_store(herd.nodes, to)
             system.wait_until(lambda: all(bool(node.store()) == (to == "embedded") for node in herd.nodes), 10, "only a store in use runs")
         assert herd.ctl("show-config").stdout == configuration.replace("ttl: 6", "ttl: 20" if store == "consul" else "ttl: 6")  # its least
@@ -94,7 +94,7 @@ def test_to_the_embedded_store_and_back(build, store):
 def test_the_new_stores_secret_neither_travels_in_clear_nor_stays_in_a_comment(build):
     with undisturbed(build, size=1, dynamic={"synchronous_mode": False, "matriarch": {}}) as (herd, primary):
         before, refused = primary.file.read_text(), herd.ctl("store", "move", "--to", "embedded", "--force")
-        assert refused.returncode == 1 and "has no TLS" in refused.stderr and primary.file.read_text() == before
+        assert refused.returncode == 1 and "does not use TLS" in refused.stderr and primary.file.read_text() == before
         move(primary, "--to", "embedded", "--set", "secret=Sesame-which-is-long-enough")
         assert "Sesame" in primary.file.read_text()
         assert herd.ctl("store", "move", "--to", "etcd3", "--force").returncode == 0  # that section has no secret
@@ -122,8 +122,8 @@ def test_files_that_are_not_ours_are_waited_for(build):
     with undisturbed(build, is_guarded=False, size=1, dynamic={"synchronous_mode": False, "matriarch": {}}) as (herd, primary):
         herd.configure(ttl="null")
         before, command = primary.file.read_text(), begin(primary, "--to", "embedded")
-        lines = re.search(r"^next_store.*?\n\n", read_until(command, "Waiting for that"), re.S | re.M)[0]
-        assert primary.file.read_text() == before and "wait for the operator" in herd.ctl("status").stdout
+        lines = re.search(r"^next_store.*?\n\n", read_until(command, "Waiting for this change"), re.S | re.M)[0]
+        assert primary.file.read_text() == before and "wait for you to edit" in herd.ctl("status").stdout
         primary.file.write_text(before + lines)
         read_until(command, "Remove the section `etcd3`")
         herd.etcd.kill()
@@ -140,21 +140,21 @@ def test_a_move_goes_on_without_its_command(build):
         command.kill()
         command.wait()
         wait_for_store(herd.nodes, "embedded")
-        assert "The cluster is in embedded" in move(primary, "--finish")
+        assert "The cluster now uses embedded" in move(primary, "--finish")
 
 
 @pytest.mark.long
 def test_a_killed_command_goes_on_or_back(build):
     with undisturbed(build) as (herd, primary):
         kill_in_step(3, primary, "--to", "embedded")
-        assert "give --rollback" in move(primary, "--to", "embedded", "--set", "secret=another", code=1)
-        assert "stays in etcd3" in move(herd.replicas()[0], "--rollback")
+        assert "run `store move --rollback`" in move(primary, "--to", "embedded", "--set", "secret=another", code=1)
+        assert "continues to use etcd3" in move(herd.replicas()[0], "--rollback")
         for step in range(1, 6):
             kill_in_step(step, herd.nodes[step % 3], "--to", "embedded")
-        assert "in embedded already" in move(primary, "--rollback", code=1)
+        assert "already uses embedded" in move(primary, "--rollback", code=1)
         move(primary, "--finish")
         herd.etcd.put(herd.path("initialize"), "7000000000000000001")
-        assert "has another cluster" in move(primary, "--to", "etcd3", code=1)
+        assert "already contains another cluster" in move(primary, "--to", "etcd3", code=1)
         assert herd.text("initialize") == "7000000000000000001"
 
 
@@ -177,7 +177,7 @@ def test_the_primary_is_cut_off_in_the_middle(build, when):
         successor = client.wait_for_acks(20, 60, other_than=primary)
         print(f"{when}: {client.gap_after(at):.1f} s without a commit")
         assert client.writers[primary].acks[-1].acknowledged < client.writers[successor].acks[0].acknowledged
-        assert f"{primary.name} does not answer" in move(standby, "--finish", code=1)
+        assert f"{primary.name} is unreachable" in move(standby, "--finish", code=1)
         herd.etcd.kill()
         herd.bring_back(primary)
         wait_for_store(herd.nodes, "embedded")
@@ -210,7 +210,7 @@ def test_the_primary_serves_while_the_next_store_hangs(build):
         herd.etcd.put(herd.path("initialize"), MOVED_AWAY)
         end = time.monotonic() + 5 * herd.dynamic["ttl"]
         while time.monotonic() < end:
-            assert "between two stores" in herd.ctl("list").stderr and primary.is_leader()
+            assert "is moving to another store" in herd.ctl("list").stderr and primary.is_leader()
         system.send(stores, signal.SIGCONT)
         wait_for_store(herd.nodes, "embedded")
         move(primary, "--finish")

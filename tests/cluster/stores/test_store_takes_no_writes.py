@@ -22,7 +22,7 @@ def test_etcd_is_out_of_space(build):
         assert not is_refused(herd)
         member = json.loads(herd.etcd.ctl("member", "list", "-w", "json"))["members"][0]["ID"]
         herd.etcd.post("/maintenance/alarm", {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": str(member)})
-        system.wait_until(lambda: "nobody is ready" in herd.ctl("status").stdout, 20, "status knows")
+        system.wait_until(lambda: "not possible: no standby can be promoted" in herd.ctl("status").stdout, 20, "status knows")
         status = herd.ctl("status")
         print(status.stdout)
         assert status.returncode == 1 and "database space exceeded" in status.stdout

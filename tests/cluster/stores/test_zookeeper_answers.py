@@ -41,12 +41,12 @@ def test_sasl(build):
         assert node.is_leader() and node.status()["timeline"] == 1
         assert "auth_data" in refusal_of(herd, {"sasl": "pg:guess"})
         assert "expected USER:PASSWORD" in refusal_of(herd, {"sasl": "guess"})
-        assert "demands a login" in refusal_of(herd, {})
+        assert "requires SASL authentication" in refusal_of(herd, {})
 
 
 def test_a_server_without_sasl_is_named(build):
     with ZooKeeperHerd(build, size=1, dynamic=TIMING) as herd:
-        assert "offers no DIGEST-MD5" in refusal_of(herd, {"sasl": "pg:guess"})
+        assert "does not offer DIGEST-MD5" in refusal_of(herd, {"sasl": "pg:guess"})
 
 
 class Throttle(Relay):

@@ -160,7 +160,7 @@ def test_a_reader_that_does_not_end_refuses_a_switchover_but_not_a_failover(buil
         client = old.connect()
         with suspended(reader.get_backend_pid()):
             code, said = switch_over(herd, new)
-            assert code == 1 and f"session {reader.get_backend_pid()}" in said and "nothing was stopped" in said, said
+            assert code == 1 and f"session {reader.get_backend_pid()}" in said and "the primary was not stopped" in said, said
             assert lives(client)
             old.kill_everything()
             wait_primary(herd, new, 30)
@@ -183,7 +183,7 @@ def test_no_receiver_holds_up_a_switchover_a_restart_or_a_stop(build):
         with silent_receivers(herd, new):
             new.stop(30)
         herd.wait_leader(other_than=new, without=new)
-        assert not any("PostgreSQL is killed" in node.tail(10000) for node in herd.nodes)
+        assert not any("PostgreSQL is being killed" in node.tail(10000) for node in herd.nodes)
 
 
 @pytest.mark.parametrize("dynamic", [PATIENT, SYNCHRONOUS], ids=["asynchronous", "synchronous"])
@@ -197,7 +197,7 @@ def test_a_session_that_does_not_end_is_fenced(build, dynamic):
             assert switch_over(herd, new)[0] == 0, herd.diagnosis
         wait_primary(herd, new)
         assert new.query("TABLE last") == [(1,)] and "application stuck" in ended_on(old)
-        assert "not known to have all WAL" not in old.tail(10000)
+        assert "could not confirm that the candidate has all WAL" not in old.tail(10000)
         herd.wait_healthy()
 
 

@@ -57,7 +57,7 @@ def test_a_former_primary_that_is_started_by_hand_and_shuts_out_its_agent_stops_
         rules = former.directory / "only-local.conf"  # the agent comes by TCP, and would write pg_hba.conf anew
         rules.write_text("local all all trust\n")
         pg_ctl(former, "start", "-o", f"-c hba_file={rules}")
-        wait_for_complaint(former, "the agent is not let in")
+        wait_for_complaint(former, "PostgreSQL refuses the agent's connection")
         assert takes_a_write(former)
 
         began = time.monotonic()
@@ -104,7 +104,8 @@ def test_a_standby_with_writes_of_its_own_does_not_win_a_failover_by_them(build,
         pg_ctl(astray, "promote")
         psql(astray, "CREATE TABLE astray AS SELECT generate_series(1, 20000)")
         herd.do("resume")
-        system.wait_until(lambda: astray.get("/health")[0] == 200 and f"{astray.name} cannot follow" in herd.ctl("status").stdout, 40, "it runs, diverged")
+        diverged = f"{astray.name} has diverged and cannot replicate"
+        system.wait_until(lambda: astray.get("/health")[0] == 200 and diverged in herd.ctl("status").stdout, 40, "it runs, diverged")
         psql(primary, "CREATE TABLE confirmed AS SELECT 1")
         system.wait_until(lambda: sound.rows_so_far("SELECT * FROM confirmed"), 20, "the other standby has the row")
         promised = herd.ctl("status").stdout
@@ -224,7 +225,7 @@ def test_a_standby_whose_replay_is_held_outlasts_a_switchover(build, hold, relea
         session.execute(hold)
         psql(herd.leader(), "DROP TABLE report")
         switch_over(herd, candidate)
-        wait_for_complaint(held, "replay waits")
+        wait_for_complaint(held, "replay is waiting")
         never(lambda: held.postmaster() != postmaster, 6)
         session.execute(release)
         herd.wait_healthy()

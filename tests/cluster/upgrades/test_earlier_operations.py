@@ -53,7 +53,7 @@ def test_a_restore_that_waits_stops_the_package_and_opens_all_the_same(build, ea
     is_format_1 = earlier.version < (0, 3)  # which does not tell a wait from a stop
     assert (shown["kind"], shown["state"]) == ("restore", "stopped" if is_format_1 else "waits")
     if is_format_1:
-        assert "0.4.0 is the last that can end it" in cluster.refuses("restore", word)
+        assert "0.4.0 is the last release that can finish it" in cluster.refuses("restore", word)
         return
     cluster.do("restore", word)
     cluster.all_have(then if word == "--finish" else now)

@@ -40,7 +40,7 @@ def test_a_standby_that_was_kept_back_is_the_way_back(cluster):
     rows, kept = cluster.add_row(), cluster.replicas()[0]
     assert "keeps the old data" in cluster.do(*upgrade_to(17), "--keep-back", kept.name)
     cluster.add_row()
-    assert "committed since is lost" in cluster.do("upgrade-major", "--rollback", "--force")
+    assert "committed since then will be lost" in cluster.do("upgrade-major", "--rollback", "--force", "--accept-loss")
     cluster.all_have(rows, 15)
     cluster.do("backup", "verify")
 
@@ -61,7 +61,7 @@ def test_a_standby_that_is_behind_is_copied_anew(cluster):
     behind = next(node for node in cluster.replicas() if node is not cluster.candidate())
     behind.query("SELECT pg_wal_replay_pause()")
     rows = cluster.add_row()
-    assert f"{behind.name} will be copied anew" in cluster.do(*upgrade_to(18))
+    assert f"{behind.name} will be reinitialized" in cluster.do(*upgrade_to(18))
     cluster.all_have(rows, 18)
     (old := cluster.leader()).kill_everything()
     system.wait_until(lambda: cluster.leader() and cluster.leader().postmaster_is_primary(), 20, "another leads")

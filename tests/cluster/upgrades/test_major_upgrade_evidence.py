@@ -25,7 +25,7 @@ def pair(build):
 
 
 def serves_as_before(cluster, said, rows):
-    assert "Everything was taken back" in said, said
+    assert "All changes were rolled back" in said, said
     cluster.all_have(rows, 15)
     assert cluster.leader().query("SELECT one FROM staging") == [(1,)]
     assert not list(cluster.work.glob("n?/data.operation")) + list(cluster.work.glob("n?/data/pg_wal/matriarch.[fn]*"))
@@ -35,7 +35,7 @@ def test_a_write_during_pg_upgrade_takes_it_back(pair):
     rows, primary = pair.add_row(), pair.wait_healthy()
     write = f"echo 'INSERT INTO rows VALUES (0)' | {system.POSTGRES_BIN}/postgres --single -c synchronous_commit=local -D {primary.data} postgres"
     said = pair.refuses(*upgrade_to(17, programs_with(pair, "writes", before_pg_upgrade=write)))
-    assert "has written to the old cluster while pg_upgrade ran" in said, said
+    assert "wrote to the old cluster while pg_upgrade was running" in said, said
     serves_as_before(pair, said, rows + 1)
 
 
@@ -43,7 +43,7 @@ def test_a_change_without_a_transaction_shows_in_the_wal(pair):
     rows, primary = pair.add_row(), pair.wait_healthy()
     vacuum = f"echo 'VACUUM FREEZE rows' | {system.POSTGRES_BIN}/postgres --single -D {primary.data} postgres"
     said = pair.refuses(*upgrade_to(17, programs_with(pair, "vacuums", before_pg_upgrade=vacuum)))
-    assert "PostgreSQL 15 has changed a table or index" in said, said
+    assert "PostgreSQL 15 changed a table or index" in said, said
     serves_as_before(pair, said, rows)
 
 
@@ -61,7 +61,7 @@ def test_the_check_tries_logins_paths_and_the_way_back(pair):
     standby = pair.replicas()[0]
     odd = pair.work / "$(touch ran)"
     odd.symlink_to(fetched(17))
-    assert "give --bin-dir a plain path" in pair.refuses(*upgrade_to(17, odd), "--check")
+    assert "use a path without it for --bin-dir" in pair.refuses(*upgrade_to(17, odd), "--check")
 
     pair.write("CREATE ROLE reports; ALTER ROLE reports SET session_preload_libraries = 'old_snapshot'")  # gone in 17
     original = standby.file.read_text()
@@ -69,7 +69,7 @@ def test_the_check_tries_logins_paths_and_the_way_back(pair):
     said = pair.refuses(*upgrade_to(17), "--check", "--keep-back", standby.name)
     standby.file.write_text(original)
     pair.write("DROP ROLE reports")
-    assert "an ordinary user could not log in" in said and "old_snapshot" in said and "it may never lead" in said, said
+    assert "an ordinary user could not connect" in said and "old_snapshot" in said and "forbids a promotion" in said, said
 
 
 def test_a_standby_that_is_copied_anew_keeps_the_files_of_the_site(pair):
@@ -79,7 +79,7 @@ def test_a_standby_that_is_copied_anew_keeps_the_files_of_the_site(pair):
     (primary.data / "only_here").write_text("the primary's")
     standby.query("SELECT pg_wal_replay_pause()")
     rows = pair.add_row()
-    assert f"{standby.name} will be copied anew" in pair.do(*upgrade_to(17))
+    assert f"{standby.name} will be reinitialized" in pair.do(*upgrade_to(17))
     pair.all_have(rows, 17)
     assert (standby.data / "backup_notes").read_text() == "the standby's" and not (standby.data / "only_here").exists()
     assert not list(pair.work.glob("n?/data.operation"))
@@ -92,7 +92,7 @@ def test_what_a_rehearsal_left_in_a_tablespace_is_not_ours(single):
     needed, other = place / "PG_17_202406281", place / "PG_17_of_the_rehearsal"
     for directory in (needed, other):
         (system.owned_directory(directory) / "file").write_text("somebody's")
-    assert f"{needed} is not of this upgrade" in single.refuses(*upgrade_to(17))
+    assert f"{needed} already exists, and the upgrade needs that name" in single.refuses(*upgrade_to(17))
     assert (needed / "file").exists()
     shutil.rmtree(needed)
     single.do(*upgrade_to(17))
@@ -117,7 +117,7 @@ def test_damage_stops_it_and_the_old_files_stay(single):
     [(torn, lost)] = node.query("SELECT pg_relation_filepath('torn'), pg_relation_filepath('lost')")
     spoil = f"echo garbage | dd of={node.data}/{torn} bs=1 seek=4000 conv=notrunc; rm {node.data}.operation/new/{lost}"
     said = single.refuses(*upgrade_to(17, programs_with(single, "spoils", after_pg_upgrade=spoil)))
-    assert "finds data damaged" in said and "public.torn" in said, said
+    assert "found corrupt data" in said and "public.torn" in said, said
     said = single.refuses("upgrade-major", "--finish")
     assert "have no file" in said and "public.lost" in said, said
     (node.data / lost).hardlink_to(node.directory / "data.operation/former" / lost)
@@ -134,7 +134,7 @@ def test_wal_that_the_archive_lacks_is_pushed_and_holds_nothing_up(single):
     for _ in range(3):
         single.add_row()
         owed += node.query("SELECT pg_walfile_name(pg_switch_wal())")[0]
-    assert "does not take the last WAL of PostgreSQL 15" in single.refuses(*upgrade_to(17))
+    assert "could not archive the last WAL of PostgreSQL 15" in single.refuses(*upgrade_to(17))
     assert single.add_row() == 1004 and node.status()["server_version"] // 10000 == 17
     subprocess.run(["chmod", "-R", "u+w", archive], check=True)
     single.do(*upgrade_to(17))

@@ -72,14 +72,14 @@ def test_a_slot_that_is_not_drained_is_named_and_nothing_is_lost(cluster, partne
     primary = cluster.leader()
     primary.query("SELECT pg_create_logical_replication_slot('capture', 'test_decoding')")
     rows = cluster.add_row()
-    assert "slot capture holds changes that its consumer has not confirmed, and nobody reads it" in cluster.refuses(*upgrade_to(17), "--check")
+    assert "slot capture holds changes that its consumer has not acknowledged, and no consumer is connected" in cluster.refuses(*upgrade_to(17), "--check")
 
     with contextlib.closing(psycopg2.connect(primary.dsn(), connection_factory=psycopg2.extras.LogicalReplicationConnection)) as silent:
         silent.cursor().start_replication("capture")
         with inserts_into(primary, "orders"), inserts_into(partner.leader(), "prices"):
             said = cluster.refuses(*upgrade_to(17))
 
-    assert "slot capture holds changes" in said and "Everything was taken back" in said, said
+    assert "slot capture holds changes" in said and "All changes were rolled back" in said, said
     cluster.all_have(rows, 15)
     assert primary.query("SELECT one FROM staging") == [(1,)]
     assert primary.query("SELECT FROM pg_logical_slot_peek_changes('capture', NULL, NULL) WHERE data ~ 'public.rows: INSERT'")
@@ -100,7 +100,7 @@ def test_both_directions_go_on_under_load(cluster, partner, version, record_prop
     slots = primary.query(SLOTS)
 
     with inserts_into(primary, "orders") as commits, inserts_into(partner.leader(), "prices"):
-        assert "drained at the stop, and made anew" in cluster.do(*upgrade_to(version))
+        assert "drained at the shutdown, and then recreated" in cluster.do(*upgrade_to(version))
 
     record_property(f"to {version}, seconds without a commit", round(max(b - a for a, b in zip(commits, commits[1:])), 1))
     assert primary.status()["server_version"] // 10000 == version

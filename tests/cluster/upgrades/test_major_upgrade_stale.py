@@ -59,7 +59,7 @@ def test_every_query_finds_the_same_rows_throughout(build):
                 with contextlib.suppress(psycopg2.OperationalError):
                     answers.update(run(node, *FOUND))
             time.sleep(0.05)
-        assert command.returncode == 1 and "rows now violate the constraint early" in command.stdout.read()
+        assert command.returncode == 1 and "rows now violate constraint early" in command.stdout.read()
         cluster.all_have(1000, 18)
         for node in cluster.nodes:
             answers.update(run(node, *FOUND))
