@@ -31,7 +31,7 @@ TEST_F(EtcdApi, MuchThatIsNotTheClustersIsLeftOut) {
   store::etcd::Store store(loop_.executor(), settings({the_server().port(0)}), prefix_, 1s,
                            [&](std::string text) { said = std::move(text); });
   wait_until([&] { return store.connected(); });
-  wait_until([&] { return said.contains("14 that are not") || !wait(store.read(kBudget)); });
+  wait_until([&] { return said.contains("14 keys that do not belong") || !wait(store.read(kBudget)); });
   EXPECT_THAT(said, testing::HasSubstr("dump/0"));
   const auto cluster = wait(store.read(300ms));
   ASSERT_THAT(cluster, Succeeded());

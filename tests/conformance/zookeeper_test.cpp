@@ -116,7 +116,7 @@ TEST_F(ZooKeeper, OnlyWhoLogsInReadsWhatIsProtected) {
                             std::make_shared<zookeeper::Sessions>(), [&](std::string text) { said = std::move(text); });
   const auto refused = wait(stranger.read(500ms));
   ASSERT_THAT(refused, FailedWith(StoreFailure::kUnreachable));
-  EXPECT_THAT(said, AllOf(HasSubstr(prefix_), HasSubstr("access rules forbid it")));
+  EXPECT_THAT(said, AllOf(HasSubstr(prefix_), HasSubstr("ACLs deny access")));
   EXPECT_FALSE(stranger.connected());
   EXPECT_EQ(stranger.view(), nullptr);  // what may not be read is not absent
 }
@@ -142,7 +142,7 @@ TEST_F(ZooKeeper, CertificatesAreShownAndDemanded) {
   EXPECT_EQ(asked_with(right), "");
   EXPECT_THAT(asked_with({.cafile = ours.cafile()}), HasSubstr("no client certificate is configured"));
   EXPECT_THAT(asked_with({.cafile = ours.cafile(), .certfile = ended.certfile, .keyfile = ended.keyfile}),
-              HasSubstr("has ended on"));
+              HasSubstr("expired on"));
   EXPECT_THAT(asked_with({.cafile = others.cafile(), .certfile = client.certfile, .keyfile = client.keyfile}),
               HasSubstr("issuer certificate"));
   cluster = started(misnamed);

@@ -209,7 +209,7 @@ TEST(StoreCluster, AWrongSecretIsRefusedAndNamed) {
   cluster.start(0);
   cluster.start(1);
   cluster.start(2, {.secret = "hash"});
-  EXPECT_TRUE(StoreCluster::eventually([&] { return cluster.log_of(0).find("calls itself n3") != std::string::npos; }));
+  EXPECT_TRUE(StoreCluster::eventually([&] { return cluster.log_of(0).find("claims to be n3") != std::string::npos; }));
   EXPECT_THAT(cluster.log_of(2), HasSubstr("embedded.secret"));
   EXPECT_EQ(cluster.leader(), std::nullopt);
   cluster.signal(2, SIGKILL);
@@ -223,7 +223,7 @@ TEST(StoreCluster, DifferentListsFormNothingAndEndWithTheReason) {
   cluster.start(1);
   cluster.start(2, {.peers = {cluster.raft_address(0)}});
   EXPECT_EQ(cluster.wait_for_exit(2, 15'000ms), kCannotStart);
-  EXPECT_THAT(cluster.log_of(2), HasSubstr("lists of nodes differ"));
+  EXPECT_THAT(cluster.log_of(2), HasSubstr("lists of peers differ"));
 }
 
 // Everything is renewed under the running processes, the authority included; whoever connects anew afterwards knows the others by the new files.
@@ -290,7 +290,7 @@ bool is_another(const std::string& id, const std::string& former) { return !id.e
 // Goes on as a new member, votes again, and the next loss costs nothing.
 void expect_new_life(StoreCluster& cluster, std::size_t node, const std::string& former) {
   EXPECT_TRUE(StoreCluster::eventually([&] { return is_another(id_of(cluster, node), former) && cluster.has_settled_with(3); })) << cluster.statuses();
-  EXPECT_THAT(cluster.log_of(node), HasSubstr("is from the past"));
+  EXPECT_THAT(cluster.log_of(node), HasSubstr("is outdated ("));
   const auto next = (node + 1) % 3;
   cluster.signal(next, SIGKILL);
   cluster.await_leader();
@@ -454,7 +454,7 @@ TEST(StoreCluster, ARemovalThatWouldLoseTheQuorumIsRefused) {
   const auto name = "n" + std::to_string((leader + 2) % 3 + 1);
   const auto removed = admin::remove(local(cluster, leader), name);
   ASSERT_FALSE(removed);
-  EXPECT_THAT(removed.error(), HasSubstr("no majority"));
+  EXPECT_THAT(removed.error(), HasSubstr("not a quorum"));
   EXPECT_EQ(Client(cluster.port(leader)).put("a", "1").status, 200u);
 }
 
@@ -573,7 +573,7 @@ TEST(StoreCluster, ADirectoryInUseADamagedOneAndAMissingSecretAreNamed) {
   StoreCluster cluster(2);
   cluster.start(0, {.secret = ""});
   EXPECT_EQ(cluster.wait_for_exit(0, 5000ms), kCannotStart);
-  EXPECT_THAT(cluster.log_of(0), HasSubstr("never talk in clear"));
+  EXPECT_THAT(cluster.log_of(0), HasSubstr("connections between nodes must be encrypted"));
   cluster.start(0, {.peers = {cluster.raft_address(0)}, .flags = {"--form-alone"}});
   cluster.await_leader();
   MemberSettings settings;

@@ -362,7 +362,7 @@ def test_a_stop_that_takes_too_long_ends_in_the_fence(node):
     node.guardian.terminate()
     assert node.guardian.wait(timeout=10) == 1
     assert node.processes() == []
-    assert node.said("forced stop: stopping took too long")
+    assert node.said("forced stop: the shutdown timed out")
 
 
 def test_a_goodbye_ends_the_guardian_with_its_code(node):
@@ -418,7 +418,7 @@ def test_a_second_guardian_is_refused(node):
     node.started()
     first = node.guardian
     assert node.start().wait(timeout=10) == 70
-    assert node.said("another guardian runs in")
+    assert node.said("another guardian is already running in")
     node.guardian = first
 
 
@@ -453,7 +453,7 @@ def test_a_bad_successor_is_not_executed(node, successor):
         program.write_text(successor)
         program.chmod(0o755)
     node.guardian.send_signal(signal.SIGUSR2)
-    wait_for(lambda: node.said("does not replace itself") or node.said("cannot replace itself"))
+    wait_for(lambda: node.said("not re-executing") or node.said("could not re-execute"))
     assert node.guardian.poll() is None and alive(node.postmaster)
     end = int(node.ask("stop-renewing"))
     node.assert_fenced_before(end)

@@ -123,12 +123,12 @@ TEST_F(Repair, ALeaderThatIsNoPrimaryReplacesNoData) {
   const ino_t before = inode(first.data() + "/PG_VERSION");
   const auto refused = loop.run(first.instance().clone({second.as_source()}, {}));
   ASSERT_FALSE(refused);
-  EXPECT_THAT(why(refused), HasSubstr("until the leader node-2 is promoted"));
+  EXPECT_THAT(why(refused), HasSubstr("until the leader node-2 has been promoted"));
   EXPECT_FALSE(first.journal.has("trying once more")) << "stopped, this server could tell the leader nothing";
   first.change_settings([](model::Settings& settings) {
     settings.postgresql.create_replica_methods = {{.name = "own", .command = "/bin/true"}};
   });
-  EXPECT_THAT(why(loop.run(first.instance().clone({second.as_source()}, {}))), HasSubstr("is promoted"));
+  EXPECT_THAT(why(loop.run(first.instance().clone({second.as_source()}, {}))), HasSubstr("has been promoted"));
   EXPECT_EQ(inode(first.data() + "/PG_VERSION"), before);
 
   first.change_settings([](model::Settings& settings) { settings.postgresql.create_replica_methods.clear(); });
@@ -252,7 +252,7 @@ TEST_F(Repair, OldDataStaysAndIsNamedAfterAKillDuringAReplicaMethod) {
   ASSERT_TRUE(vacate(first.data()).value().is_aside);
   std::filesystem::create_directories(first.data() + "/base");
   const std::string aside = first.data() + ".matriarch-old";
-  EXPECT_THAT(settle_interrupted_work(first.data()).value_or(""), HasSubstr(aside + " holds the data from before"));
+  EXPECT_THAT(settle_interrupted_work(first.data()).value_or(""), HasSubstr(aside + " holds the previous data"));
   EXPECT_TRUE(std::filesystem::exists(first.data() + "/base"));
   EXPECT_TRUE(std::filesystem::exists(aside + kControlFile));
 }

@@ -652,7 +652,7 @@ TEST_F(Replication, HalfRewoundDataNeverStartsAndIsCopiedAnew) {
 
   const auto started = loop.run(second.instance().start(model::PostgresRole::kReplica, first.as_upstream(second), std::nullopt));
   ASSERT_FALSE(started);
-  EXPECT_THAT(why(started), HasSubstr("between two histories"));
+  EXPECT_THAT(why(started), HasSubstr("is inconsistent after an interrupted rewind"));
   const auto report = loop.run(second.instance().check_divergence(first.as_source(), 3s));
   EXPECT_EQ(report.verdict, model::DivergenceReport::Verdict::kNeedsRewind) << report.says;
   EXPECT_FALSE(loop.run(second.instance().crash_recovery()));
@@ -763,7 +763,7 @@ TEST_F(Replication, NoStandbyIsRestartedForASlotOfAnotherPlugin) {
   const pid_t postmaster = second.postmaster();
   const auto copied = loop.run(second.instance().copy_logical_slots(first.as_source(), {"events"}));
   ASSERT_FALSE(copied);
-  EXPECT_THAT(copied.error().what, HasSubstr("another database or plugin"));
+  EXPECT_THAT(copied.error().what, HasSubstr("a different database or plugin"));
   EXPECT_EQ(second.postmaster(), postmaster);
 }
 

@@ -286,8 +286,8 @@ TEST_F(KeeperTest, TheCauseOfAFailedRenewalIsToldOnceForEachOutage) {
   }
   store.forgotten = store.sessions;
   pass(kRenewal);
-  const std::string not_renewed = "the session in the store was not renewed: as the test says";
-  EXPECT_THAT(told, ::testing::ElementsAre(not_renewed, not_renewed, "the leader lease has ended: requested lease not found"));
+  const std::string not_renewed = "could not renew the session in the store: as the test says";
+  EXPECT_THAT(told, ::testing::ElementsAre(not_renewed, not_renewed, "lost the leader lease: requested lease not found"));
 }
 
 TEST_F(KeeperTest, TheEndOfTheLeaseIsToldAfterAnyNumberOfCauses) {
@@ -304,7 +304,7 @@ TEST_F(KeeperTest, TheEndOfTheLeaseIsToldAfterAnyNumberOfCauses) {
   store.failure.reset();
   store.forgotten = store.sessions;
   pass(kRenewal / 5);
-  EXPECT_EQ(told.back(), "the leader lease has ended: requested lease not found");
+  EXPECT_EQ(told.back(), "lost the leader lease: requested lease not found");
 }
 
 TEST_F(KeeperTest, ADefiniteRefusalEndsTheLeaseAtOnce) {

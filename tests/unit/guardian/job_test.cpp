@@ -52,9 +52,9 @@ TEST(Job, AnythingWrongIsNamedWithItsValue) {
   EXPECT_EQ(complaint_about(good + "realtime_priority=100\0"s), "realtime_priority is '100', not a number from 0 to 99");
   EXPECT_EQ(complaint_about(good + "max_ttl_ms=\0"s), "max_ttl_ms is '', not a number from 1 to 2592000000");
   EXPECT_EQ(complaint_about(good + "nothing\0"s), "the record 'nothing' has no '='");
-  EXPECT_EQ(complaint_about(good + "cut"), "it is cut off: the last record has no end");
+  EXPECT_EQ(complaint_about(good + "cut"), "it is truncated: the last record is not terminated");
   EXPECT_EQ(complaint_about("hello\0"s), "it begins with 'hello', not with 'matriarch job 1'");
-  EXPECT_EQ(complaint_about(""), "it is cut off: the last record has no end");
+  EXPECT_EQ(complaint_about(""), "it is truncated: the last record is not terminated");
 }
 
 TEST(Launch, IsReadAsItWasWritten) {

@@ -46,11 +46,11 @@ TEST(CommandLine, LongOptionsMayBeAbbreviated) {
 }
 
 TEST(CommandLine, AnOptionOfAnotherModeIsAMistake) {
-  EXPECT_THAT(refused({"a.yml", "-i"}), HasSubstr("--ignore-listen-port is for --validate-config"));
-  EXPECT_THAT(refused({"a.yml", "-p"}), HasSubstr("--print is for --validate-config"));
-  EXPECT_THAT(refused({"--validate-config", "--dsn", "host=a"}), HasSubstr("--dsn is for --generate-config"));
-  EXPECT_THAT(refused({"--validate-config", "--form-new-cluster"}), HasSubstr("--form-new-cluster is for the service"));
-  EXPECT_THAT(refused({"--validate-config", "--generate-sample-config"}), HasSubstr("exclude each other"));
+  EXPECT_THAT(refused({"a.yml", "-i"}), HasSubstr("--ignore-listen-port can only be used with --validate-config"));
+  EXPECT_THAT(refused({"a.yml", "-p"}), HasSubstr("--print can only be used with --validate-config"));
+  EXPECT_THAT(refused({"--validate-config", "--dsn", "host=a"}), HasSubstr("--dsn can only be used with --generate-config"));
+  EXPECT_THAT(refused({"--validate-config", "--form-new-cluster"}), HasSubstr("--form-new-cluster can only be used with the service"));
+  EXPECT_THAT(refused({"--validate-config", "--generate-sample-config"}), HasSubstr("are mutually exclusive"));
 }
 
 TEST(CommandLine, HelpAndVersionComeFirst) {

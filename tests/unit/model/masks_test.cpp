@@ -116,7 +116,7 @@ TEST(Masks, LinesThatLookAlikeAreKeptAllOrRefused) {
   hba_of(sent).pop_back();
   const auto real = with_real_values(sent, twins);
   ASSERT_FALSE(real);
-  EXPECT_THAT(real.error(), HasSubstr("differ only behind the mask"));
+  EXPECT_THAT(real.error(), HasSubstr("differ only in the part masked as"));
 }
 
 json::value random_value(std::mt19937& random, int depth) {

@@ -301,7 +301,7 @@ TEST_F(Server, AnExceptionOfTheHandlerIsA500AndTheConnectionGoesOn) {
       conversation(std::string("GET / HTTP/1.1\r\nHost: h\r\n\r\nGET / HTTP/1.1\r\nHost: h\r\n") + kLast);
   EXPECT_THAT(answer, StartsWith("HTTP/1.1 500 Internal Server Error\r\n"));
   EXPECT_THAT(answer, HasSubstr("out of elephants"));
-  EXPECT_THAT(answer, EndsWith("the handler gave no answer\n"));
+  EXPECT_THAT(answer, EndsWith("the request handler returned no response\n"));
 }
 
 TEST_F(Server, ALineBreakInAHeaderOfTheHandlerStartsNoNewHeader) {
@@ -651,7 +651,7 @@ TEST(UnixServer, ReplacesAStaleFileButNotALivingServer) {
 
   HttpServer second(loop.executor(), echo);
   EXPECT_EQ(second.listen(ListenUnix{.path = directory / "s"}).error().what,
-            "cannot listen on unix:" + (directory / "s") + ": another process listens there");
+            "cannot listen on unix:" + (directory / "s") + ": another process is listening on that socket");
   EXPECT_FALSE(second.listen(ListenUnix{.path = "/" + std::string(200, 'x')}));
   EXPECT_FALSE(second.listen(ListenUnix{.path = ""}));
 }

@@ -69,11 +69,11 @@ TEST_F(Certificates, WhatIsNoRequestIsRefused) {
   for (const std::string& text : {std::string(), std::string("no PEM"), authority.certificate}) {
     const auto certificate = sign(text, {.name = "db1"}, authority);
     ASSERT_FALSE(certificate);
-    EXPECT_THAT(certificate.error(), testing::HasSubstr("no request for a certificate"));
+    EXPECT_THAT(certificate.error(), testing::HasSubstr("invalid certificate signing request"));
   }
   const auto mixed = sign(request, {.name = "db1"}, {.certificate = authority.certificate, .key = *make_key()});
   ASSERT_FALSE(mixed);
-  EXPECT_THAT(mixed.error(), testing::HasSubstr("does not belong"));
+  EXPECT_THAT(mixed.error(), testing::HasSubstr("does not match its certificate"));
 }
 
 }  // namespace

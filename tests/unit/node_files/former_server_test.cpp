@@ -73,7 +73,7 @@ TEST(FormerServer, IsNotOpenedToTheNetworkUnawares) {
   open.parameters["listen_addresses"] = "*";
   EXPECT_TRUE(taking_over(made_by_create(), open)) << "as open as it was";
   open.hba.back() = "hostssl all all all trust";
-  EXPECT_THAT(taking_over(made_by_create(), open).error(), HasSubstr("had no TLS"));
+  EXPECT_THAT(taking_over(made_by_create(), open).error(), HasSubstr("because ssl is off"));
   open.parameters["ssl"] = "true";
   EXPECT_TRUE(taking_over(made_by_create(), open)) << "as open as it was";
   auto local = server();
@@ -90,9 +90,9 @@ TEST(FormerServer, SaysWhatWillBeDifferent) {
   old.tablespaces = {"/srv/fast"};
   old.parameters["shared_preload_libraries"] = "pg_stat_statements";
   EXPECT_THAT(changes_for(old),
-              testing::ElementsAre(HasSubstr("listened on this host alone"), HasSubstr("/etc/ssl/db.pem"),
-                                   HasSubstr("commits wait for no standby"), HasSubstr("synchronous_commit was local"),
-                                   HasSubstr("slots.old=null"),
+              testing::ElementsAre(HasSubstr("listened only on localhost"), HasSubstr("/etc/ssl/db.pem"),
+                                   HasSubstr("commits do not wait for a standby"),
+                                   HasSubstr("synchronous_commit was local"), HasSubstr("slots.old=null"),
                                    HasSubstr("shared_preload_libraries = pg_stat_statements"), HasSubstr("/srv/fast")));
   const auto tree = taking_over(made_by_create(), old);
   const auto& kept = tree->at("bootstrap").at("dcs").at("postgresql").at("parameters").as_object();
@@ -106,7 +106,7 @@ TEST(FormerServer, RefusesFilesThatOtherNodesDoNotHave) {
     spread.hba.emplace_back(entry);
     const auto refused = taking_over(made_by_create(), spread);
     ASSERT_FALSE(refused) << entry;
-    EXPECT_THAT(refused.error(), HasSubstr("put its content there first"));
+    EXPECT_THAT(refused.error(), HasSubstr("replace the reference with the file's content first"));
   }
 }
 

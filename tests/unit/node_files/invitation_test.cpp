@@ -35,12 +35,12 @@ TEST_F(Invitations, ATokenSaysEverythingInOneWord) {
 TEST_F(Invitations, EachLetsOneNodeInOnceAndInTime) {
   const auto used = with_guest(kept, invitation, "db2", now);
   ASSERT_TRUE(used) << used.error();
-  EXPECT_THAT(refusal(*used, invitation, now), HasSubstr("used already, by db2"));
-  EXPECT_THAT(refusal(kept, invitation, now + 61min), HasSubstr("expired"));
+  EXPECT_THAT(refusal(*used, invitation, now), HasSubstr("already used by db2"));
+  EXPECT_THAT(refusal(kept, invitation, now + 61min), HasSubstr("has expired"));
   Invitation guessed = invitation;
   guessed.secret[0] = static_cast<char>(guessed.secret[0] ^ 1);
-  EXPECT_THAT(refusal(kept, guessed, now), HasSubstr("gave no such token"));
-  EXPECT_THAT(refusal({}, invitation, now), HasSubstr("gave no such token"));
+  EXPECT_THAT(refusal(kept, guessed, now), HasSubstr("not issued by this cluster"));
+  EXPECT_THAT(refusal({}, invitation, now), HasSubstr("not issued by this cluster"));
 }
 
 TEST_F(Invitations, TheStoreKeepsNoSecretAndForgets) {
@@ -53,7 +53,7 @@ TEST_F(Invitations, TheStoreKeepsNoSecretAndForgets) {
 TEST_F(Invitations, WhatSomebodyElseWroteIsNoInvitation) {
   for (const char* text : {R"({"x": 1})", R"({"x": {}})", R"({"x": {"expires_at": "soon", "secret_sha256": 5}})"}) {
     const auto strange = boost::json::parse(text).as_object();
-    EXPECT_THAT(refusal(strange, invitation, now), HasSubstr("gave no such token")) << text;
+    EXPECT_THAT(refusal(strange, invitation, now), HasSubstr("not issued by this cluster")) << text;
     EXPECT_TRUE(with_invitation(strange, invitation, now + 1h, now)) << text;
   }
 }

@@ -32,7 +32,7 @@ TEST(UnmetNeeds, AnotherCLibraryCountsOnlyWhereTextIsSortedByIt) {
   EXPECT_THAT(unmet_needs({.locales = {{"C.UTF-8", ""}}}, ""), ElementsAre());
   EXPECT_THAT(unmet_needs({.locales = {{"C.UTF-8", system::c_library_version()}}}, ""), ElementsAre());
   EXPECT_THAT(unmet_needs({.locales = {{"C.UTF-8", "2.17"}, {"xx_XX.UTF-8", "2.17"}}}, ""),
-              ElementsAre(HasSubstr("lacks the locale xx_XX.UTF-8"), HasSubstr("sorted by 2.17")));
+              ElementsAre(HasSubstr("lacks the locale xx_XX.UTF-8"), HasSubstr("collations use version 2.17")));
 }
 
 TEST(UnmetNeeds, AnotherVersionOfIcuIsFoundByAskingPostgresql) {
@@ -41,7 +41,8 @@ TEST(UnmetNeeds, AnotherVersionOfIcuIsFoundByAskingPostgresql) {
   EXPECT_EQ(why_icu_differs({}, "/nowhere"), "");
   const std::string said = why_icu_differs({.icu_locales = {{"de-DE", "153.14"}}}, programs);
   std::smatch here;
-  ASSERT_TRUE(std::regex_search(said, here, std::regex(R"(version ([\d.]+) of the collation de-DE.* by 153\.14,)")))
+  ASSERT_TRUE(
+      std::regex_search(said, here, std::regex(R"(version ([\d.]+) of the collation de-DE.* uses version 153\.14,)")))
       << said;
   EXPECT_EQ(why_icu_differs({.icu_locales = {{"de-DE", here[1]}}}, programs), "");
 }

@@ -84,7 +84,7 @@ TEST_F(HttpPeersTest, AMemberThatHasForgottenTheKeptConnectionIsAskedOnANewOne) 
     for (int polls = 0; polls < 2; ++polls) co_await peers.poll(members, 5s, note, nullptr);
     server.close();
   });
-  const std::string of_an_empty_answer = "PostgreSQL does not serve there";
+  const std::string of_an_empty_answer = "PostgreSQL on that member is not answering queries";
   EXPECT_THAT(errors, testing::ElementsAre(of_an_empty_answer, of_an_empty_answer));
 }
 

@@ -98,7 +98,7 @@ TEST(Rehearsal, LogsInOnlyWhereThisMemberMayHaveTo) {
   cluster.leader = model::LeaderKey{.name = model::MemberName("peer")};
   EXPECT_EQ(tried(true), "peer reports ");
   cluster.members[model::MemberName("peer")].replication_state = "streaming";
-  EXPECT_EQ(tried(true), "peer reports the first site ");
+  EXPECT_EQ(tried(true), "peer reports the primary site ");
 }
 
 TEST(HeldWal, AnArchiverThatWasIdleOrIsBusyIsSound) {
@@ -114,7 +114,7 @@ TEST(HeldWal, ACopyOfASlotIsNamedOnlyIfItStaysBehindItsOriginal) {
   Status status{.in_recovery = true, .replayed = {4 * kGigabyte}};
   status.slots.emplace_back().name = "feed";
   status.slots.back().restart_lsn = {kGigabyte};
-  EXPECT_THAT(said_in(slots_holding_wal(status, kGigabyte, nullptr)), HasSubstr("3072 MB of WAL for the slot feed"));
+  EXPECT_THAT(said_in(slots_holding_wal(status, kGigabyte, nullptr)), HasSubstr("3072 MB of WAL for slot feed"));
   EXPECT_EQ(said_in(slots_holding_wal(status, 8 * kGigabyte, nullptr)), "");
   model::StatusKey published;
   published.slots["feed"] = {kGigabyte};

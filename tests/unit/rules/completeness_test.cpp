@@ -106,7 +106,7 @@ TEST(Completeness, ALonePrimaryWaitsForLostMembersAndNotForRemovedOnes) {
   auto scene = restarted(a_leaderless_cluster(), "n1");
   scene.answers("n2", unproven(scene));
   scene.cluster.roster.entries[MemberName("n4")].state = RosterEntry::State::kLost;
-  EXPECT_THAT(decided(scene), Says("waiting up to 15 s for the members to say how far they are: n4"));
+  EXPECT_THAT(decided(scene), Says("waiting up to 15 s for these members to report their WAL positions: n4"));
   scene.cluster.roster.entries[MemberName("n4")].state = RosterEntry::State::kRemoved;
   EXPECT_THAT(decided(scene), FiredRule("take-lock"));
 }

@@ -63,7 +63,7 @@ TEST(Disk, WithoutSynchronousReplicationTheSuccessorMustHaveEverything) {
 TEST(Disk, AStandbyThatCannotWriteLeavesTheLeadToOneThatCan) {
   auto scene = a_leaderless_cluster();
   scene.seen.postgres.troubles = {{TroubleKind::kDiskFull, "only 3 MB are free"}};
-  EXPECT_THAT(decided(scene).notes, Contains("the disk: only 3 MB are free"));
+  EXPECT_THAT(decided(scene).notes, Contains("disk: only 3 MB are free"));
   auto late = scene;
   late.memory.role = model::Electing{scene.seen.now - scene.settings.dynamic.timing.ttl};
   EXPECT_THAT(decided(late), Not(FiredRule("disk-in-trouble"))) << "something keeps the other one from leading";

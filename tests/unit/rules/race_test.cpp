@@ -265,7 +265,8 @@ TEST(Race, AVoterThatWasSetBackDoesNotLead) {
   const auto decision = decided(scene);
   EXPECT_THAT(decision, FiredRule("data-went-back"));
   EXPECT_FALSE(has<AcquireLease>(decision));
-  EXPECT_THAT(decision.warnings, Contains(::testing::HasSubstr("a failover to n1 makes it lead all the same")));
+  EXPECT_THAT(decision.warnings,
+              Contains(::testing::HasSubstr("A manual failover to n1 promotes it anyway, and loses them")));
   // Also when what the leader published is gone meanwhile.
   auto later = scene;
   later.memory = decision.memory;
@@ -334,7 +335,7 @@ TEST(Failsafe, AnAgentThatHasJustStartedDoesNotWaitForALeaderThatHasStopped) {
   scene.seen.started_at = scene.seen.now - 1s;
   scene.seen.peers.erase(MemberName("n2"));
   EXPECT_TRUE(decided(scene).needs.poll_peers.contains(MemberName("n2")));
-  scene.answers("n2", {.error = "PostgreSQL does not serve there", .has_stepped_down = true});
+  scene.answers("n2", {.error = "PostgreSQL on that member is not answering queries", .has_stepped_down = true});
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));
 
   // Its service has ended. Its last word counts only for the newest timeline.

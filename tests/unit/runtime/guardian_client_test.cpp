@@ -174,9 +174,9 @@ TEST_F(GuardianClientTest, ALeaseIsArmedWhenTheGuardianSaysSo) {
   client->publish_lease(model::SessionToken{7}, 3, in(2s));
   EXPECT_TRUE(run(client->arm(3, 1000ms)));
   guardian_->arms = false;
-  EXPECT_THAT(run(client->arm(3, 1000ms)).error().what, testing::HasSubstr("does not watch"));
+  EXPECT_THAT(run(client->arm(3, 1000ms)).error().what, testing::HasSubstr("is not watching"));
   guardian_->answers = false;
-  EXPECT_THAT(run(client->arm(3, 50ms)).error().what, testing::HasSubstr("no answer in time"));
+  EXPECT_THAT(run(client->arm(3, 50ms)).error().what, testing::HasSubstr("did not respond in time"));
 }
 
 TEST_F(GuardianClientTest, StandingDownTakesTheTermBack) {

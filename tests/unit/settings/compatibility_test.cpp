@@ -16,7 +16,7 @@ std::string_view word_of(Apply apply) {
   switch (apply) {
     case Apply::kReload: return "reload";
     case Apply::kPostgresRestart: return "reload, or restart of PostgreSQL";
-    case Apply::kAgentRestart: return "restart of the agent";
+    case Apply::kAgentRestart: return "restart of the service";
     case Apply::kBootstrap: return "bootstrap only";
     case Apply::kDynamicOnly: return "reload";
   }
@@ -98,8 +98,8 @@ std::string tables_of(std::span<const Key> keys, const std::function<bool(const 
     // What holds for a whole section stands above its table.
     const std::string_view first = word_of(rows.front()->apply);
     const bool has_column = with_apply && std::any_of(rows.begin(), rows.end(), [&](const Key* key) { return word_of(key->apply) != first; });
-    if (with_apply && !has_column) text += rows.front()->apply == Apply::kBootstrap ? "These count only for a new cluster.\n\n" : fmt::format("A change counts after a {}.\n\n", first);
-    text += has_column ? "| key | type | default | a change counts after | |\n| --- | --- | --- | --- | --- |\n" : "| key | type | default | |\n| --- | --- | --- | --- |\n";
+    if (with_apply && !has_column) text += rows.front()->apply == Apply::kBootstrap ? "These settings are used only when a new cluster is created.\n\n" : fmt::format("Changes take effect after a {}.\n\n", first);
+    text += has_column ? "| key | type | default | takes effect after | description |\n| --- | --- | --- | --- | --- |\n" : "| key | type | default | description |\n| --- | --- | --- | --- |\n";
     text += rows_of(rows, has_column);
   }
   return text + "\n";
@@ -155,7 +155,7 @@ std::string environment_table() {
     const std::string rest = fmt::format("`{}`", name.substr(section.size()));
     if (found->second.find(rest) == std::string::npos) found->second += (found->second.empty() ? "" : ", ") + rest;
   }
-  std::string text = "\n| `PATRONI_` and | |\n| --- | --- |\n";
+  std::string text = "\n| prefix after `PATRONI_` | rest of the name |\n| --- | --- |\n";
   for (const auto& [section, names] : sections) text += fmt::format("| {} | {} |\n", section.empty() ? "" : fmt::format("`{}`", section), names);
   return text + "\n";
 }

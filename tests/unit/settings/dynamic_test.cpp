@@ -158,7 +158,7 @@ TEST(Dynamic, UnknownKeysAreKeptAndNamed) {
 
 TEST(Dynamic, LocalOnlyKeysAreNamed) {
   EXPECT_THAT(all_text(accepted("{postgresql: {listen: 'x:1', authentication: {superuser: {password: hunter2}}}}").warnings),
-              testing::AllOf(HasSubstr("postgresql.listen has no effect; local only"), testing::Not(HasSubstr("hunter2"))));
+              testing::AllOf(HasSubstr("postgresql.listen has no effect; can only be set in the local file"), testing::Not(HasSubstr("hunter2"))));
 }
 
 TEST(Dynamic, AChangeMustNotBringAMistake) {
@@ -182,15 +182,15 @@ TEST(Dynamic, AChangeMustNotBringASettingThatNoPostgresTakes) {
     return all_text(refuse_change(document(before), document(parameters), TimingLimits::kPatroni));
   };
   EXPECT_EQ(check("{work_mem: 16MB, log_connections: 'on ', wal_level: Logical, my.setting: x, archive_command: 'a b', restore_command: x, jit: t, synchronous_commit: remote_apply}"), "");
-  EXPECT_THAT(check("{work_mem: 16mb}"), testing::AllOf(HasSubstr("error: postgresql.parameters.work_mem 16mb is not a value"), HasSubstr("units B, kB, MB, GB or TB")));
+  EXPECT_THAT(check("{work_mem: 16mb}"), testing::AllOf(HasSubstr("error: postgresql.parameters.work_mem 16mb is not a valid value"), HasSubstr("units are B, kB, MB, GB or TB")));
   EXPECT_THAT(check("{statement_timeout: 5m}"), HasSubstr("us, ms, s, min, h or d"));
-  EXPECT_THAT(check("{shared_bufers: 1GB}"), HasSubstr("is not a setting of PostgreSQL; did you mean shared_buffers?"));
+  EXPECT_THAT(check("{shared_bufers: 1GB}"), HasSubstr("is not a PostgreSQL parameter; did you mean shared_buffers?"));
   EXPECT_THAT(check("{fsync: maybe}"), HasSubstr("expected on or off"));
   EXPECT_THAT(check("{wal_sync_method: slow}"), HasSubstr("expected fsync, fdatasync"));
   EXPECT_THAT(check("{random_page_cost: -1}"), HasSubstr("is out of range"));
-  EXPECT_THAT(check("{\"a b\": 1}"), HasSubstr("is no name of a setting"));
+  EXPECT_THAT(check("{\"a b\": 1}"), HasSubstr("is not a valid parameter name"));
   EXPECT_EQ(check("{work_mem: 16mb, jit: off}", "{work_mem: 16mb}"), "") << "an old mistake is no obstacle";
-  EXPECT_THAT(check("{TimeZone: UTC, timezone: CET}", "{TimeZone: UTC}"), HasSubstr("timezone is the same setting as TimeZone"));
+  EXPECT_THAT(check("{TimeZone: UTC, timezone: CET}", "{TimeZone: UTC}"), HasSubstr("timezone is the same parameter as TimeZone"));
 }
 
 TEST(Dynamic, AChangeMustNotMakeItTooLarge) {
@@ -219,7 +219,7 @@ TEST(Dynamic, AChangeMustNotMakeARequiredWatchdogUnusable) {
 TEST(Dynamic, AChangeMustNotBringASlotThatCannotBeMade) {
   const auto check = [](const char* after) { return all_text(refuse_change({}, object_of(after), TimingLimits::kPatroni)); };
   EXPECT_THAT(check("{slots: {a: {type: logical}}}"), HasSubstr("with database and plugin"));
-  EXPECT_THAT(check("{slots: {a: {type: phisical}}}"), HasSubstr("describes no slot"));
+  EXPECT_THAT(check("{slots: {a: {type: phisical}}}"), HasSubstr("is not a valid slot definition"));
   EXPECT_EQ(check("{slots: {a: null, b: {type: physical}, c: {database: d, plugin: p}}}"), "");
 }
 

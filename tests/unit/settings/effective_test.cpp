@@ -67,7 +67,7 @@ TEST(Effective, EveryMissingKeyIsNamedAtOnce) {
 TEST(Effective, ReservedAndImpossibleNames) {
   EXPECT_THAT(told(a_node("name: __patroni_strict_sync_replica_placeholder__")),
               HasSubstr("Node 'name' can't be set to '__patroni_strict_sync_replica_placeholder__'"));
-  EXPECT_THAT(told(a_node("postgresql: {proxy_address: 'postgres://h:6432'}")), HasSubstr("is a URL, and is left out"));
+  EXPECT_THAT(told(a_node("postgresql: {proxy_address: 'postgres://h:6432'}")), HasSubstr("is a URL and is ignored"));
   EXPECT_EQ(settled(a_node("postgresql: {proxy_address: 'postgres://h:6432'}")).postgresql.proxy_address, std::nullopt);
   EXPECT_THAT(told(a_node("scope: a/b")), HasSubstr("scope a/b contains a /"));
   EXPECT_THAT(told(a_node("scope: ''")), HasSubstr("scope is an empty string"));
@@ -77,7 +77,7 @@ TEST(Effective, ReservedAndImpossibleNames) {
 // --- the store ---
 
 TEST(Effective, ExactlyOneStore) {
-  EXPECT_THAT(told(a_node("etcd3: {host: h}")), HasSubstr("the configuration names 2 stores: embedded, etcd3; leave exactly one section"));
+  EXPECT_THAT(told(a_node("etcd3: {host: h}")), HasSubstr("the configuration names 2 stores: embedded, etcd3; keep exactly one section"));
   auto none = a_node();
   none.erase("embedded");
   EXPECT_THAT(told(none), HasSubstr("Can not find suitable configuration"));
@@ -151,7 +151,7 @@ TEST(Effective, AccessToZooKeeper) {
   EXPECT_EQ(found.logins, (std::map<std::string, std::string>{{"digest", "u:p"}}));
   using Access = model::ZooKeeperSettings::Access;
   EXPECT_EQ(found.access, (std::vector<Access>{{.scheme = "x509", .id = "CN=pg", .permissions = 31}, {.scheme = "digest", .id = "u:hash", .permissions = 3}}));
-  EXPECT_THAT(told(a_zookeeper_node("{hosts: a, set_acls: {x: [FLY]}}")), HasSubstr("has no permission FLY"));
+  EXPECT_THAT(told(a_zookeeper_node("{hosts: a, set_acls: {x: [FLY]}}")), HasSubstr("contains the unknown permission FLY"));
 }
 
 TEST(Effective, BadEndpointsOfEtcd) {
@@ -164,7 +164,7 @@ TEST(Effective, BadEndpointsOfEtcd) {
   EXPECT_THAT(told(an_etcd_node("{protocol: http}")), HasSubstr("etcd3 has none of hosts, host, srv, url, proxy"));
   EXPECT_THAT(told(an_etcd_node("{hosts: ['http://h:2379']}")), HasSubstr("etcd3.hosts.0 http://h:2379 is not an address"));
   EXPECT_THAT(told(an_etcd_node("{url: 'h:1'}")), HasSubstr("etcd3.url h:1 is not a URL"));
-  EXPECT_THAT(told(an_etcd_node("{host: h, protocol: ftp}")), HasSubstr("etcd3.protocol ftp is not known; expected one of http, https"));
+  EXPECT_THAT(told(an_etcd_node("{host: h, protocol: ftp}")), HasSubstr("etcd3.protocol ftp is not a recognized value; expected one of http, https"));
   EXPECT_THAT(told(an_etcd_node("{host: h, port: 70000}")), HasSubstr("etcd3.port 70000 is out of range"));
   EXPECT_THAT(told(an_etcd_node("{url: 'ftp://u:hunter2@h'}")), Not(HasSubstr("hunter2")));
 }
@@ -182,7 +182,7 @@ TEST(Effective, TheEmbeddedStore) {
 }
 
 TEST(Effective, TheEmbeddedStoreIsNeverInClear) {
-  EXPECT_THAT(told(a_node("embedded: {peers: [b]}")), HasSubstr("embedded.secret is not defined.; the nodes of the store prove"));
+  EXPECT_THAT(told(a_node("embedded: {peers: [b]}")), HasSubstr("embedded.secret is not defined.; the store's nodes must authenticate each other"));
   EXPECT_THAT(told(a_node("embedded: {client_listen: '0.0.0.0:7401'}")), HasSubstr("embedded.client_listen 0.0.0.0:7401 would let anyone"));
   EXPECT_EQ(told(a_node("embedded: {client_listen: '0.0.0.0:7401', certfile: /c, cafile: /ca, peers: [b]}")), "");
   EXPECT_THAT(told(a_node("embedded: {certfile: /c}")), HasSubstr("embedded.cafile is not defined."));
@@ -201,8 +201,8 @@ TEST(Effective, AMisspeltKeyOfItsOwnSectionsStopsANode) {
 }
 
 TEST(Effective, ASecretWithoutPeersIsAskedAbout) {
-  EXPECT_THAT(told(a_node("embedded: {secret: s}")), HasSubstr("error: embedded.peers is not defined.; there are credentials for other nodes"));
-  EXPECT_THAT(told(a_node("embedded: {secret: s}")), HasSubstr("peers: [] for a cluster of this node alone"));
+  EXPECT_THAT(told(a_node("embedded: {secret: s}")), HasSubstr("error: embedded.peers is not defined.; a secret or certificate is set, but no other node is listed"));
+  EXPECT_THAT(told(a_node("embedded: {secret: s}")), HasSubstr("peers: [] for a single-node cluster"));
   EXPECT_THAT(told(a_node("embedded: {secret: s, peers: null}")), HasSubstr("error: embedded.peers is not defined."));
   EXPECT_THAT(told(a_node("embedded: {certfile: /c, cafile: /ca}")), HasSubstr("error: embedded.peers is not defined."));
   EXPECT_EQ(told(a_node("embedded: {secret: s, peers: []}")), "");
@@ -225,7 +225,7 @@ TEST(Effective, RaftIsTheEmbeddedStore) {
   EXPECT_EQ(store.listen, (model::HostPort{"0.0.0.0", 2222}));
   EXPECT_EQ(store.peers, (std::vector<model::HostPort>{{"10.0.0.2", 2222}}));
   EXPECT_EQ(store.secret, "p");
-  EXPECT_THAT(told(node), HasSubstr("raft is taken for the embedded store: Patroni's own Raft nodes cannot join it"));
+  EXPECT_THAT(told(node), HasSubstr("raft selects the embedded store, which Patroni's own Raft nodes cannot join"));
   EXPECT_THAT(told(node), HasSubstr("raft.min_timeout has no effect"));
   node["raft"].as_object().erase("password");
   EXPECT_THAT(told(node), HasSubstr("error: raft.password is not defined."));
@@ -238,7 +238,7 @@ TEST(Effective, AWitnessNeedsOnlyTheStore) {
   const auto settings = settled(object_of("{embedded: {advertise: 'w:7400', data_dir: /w, peers: [a, b], secret: s}}"), {}, witness);
   EXPECT_EQ(embedded(settings).advertise, (model::HostPort{"w", 7400}));
   EXPECT_THAT(told(object_of("{embedded: {}}"), {}, witness), HasSubstr("embedded.data_dir is not defined."));
-  EXPECT_THAT(told(object_of("{etcd3: {host: h}}"), {}, witness), HasSubstr("a witness votes in the embedded store"));
+  EXPECT_THAT(told(object_of("{etcd3: {host: h}}"), {}, witness), HasSubstr("a witness requires the embedded store"));
 }
 
 TEST(Effective, TheCommandLineNeedsOnlyAStore) {
@@ -410,7 +410,7 @@ TEST(Effective, RestApiAndControl) {
 
 TEST(Effective, BadRestApi) {
   EXPECT_THAT(told(a_node("restapi: {listen: '8008'}")), HasSubstr("restapi.listen 8008 is not an address with a port"));
-  EXPECT_THAT(told(a_node("restapi: {verify_client: mandatory}")), HasSubstr("error: restapi.verify_client mandatory is not known"));
+  EXPECT_THAT(told(a_node("restapi: {verify_client: mandatory}")), HasSubstr("error: restapi.verify_client mandatory is not a recognized value"));
   EXPECT_THAT(told(a_node("restapi: {allowlist: {a: b}}")), HasSubstr("error: restapi.allowlist {\"a\": \"***\"} is not a list"));
   EXPECT_THAT(told(a_node("restapi: {authentication: {username: u}}")), HasSubstr("error: restapi.authentication.password is not defined."));
   EXPECT_THAT(told(a_node("restapi: text")), HasSubstr("error: restapi text is not a dictionary"));
@@ -430,9 +430,9 @@ TEST(Effective, Log) {
   EXPECT_FALSE(log.repeats_heartbeats);
   EXPECT_TRUE(settled(a_node("log: {deduplicate_heartbeat_logs: false}")).log.repeats_heartbeats);
   EXPECT_FALSE(settled(a_node("")).log.repeats_heartbeats);
-  EXPECT_THAT(told(a_node("log: {level: info}")), HasSubstr("error: log.level info is not known"));
+  EXPECT_THAT(told(a_node("log: {level: info}")), HasSubstr("error: log.level info is not a recognized log level"));
   EXPECT_THAT(told(a_node("log: {format: [a]}")), HasSubstr("Expected log format to be a string when log type is plain, but got \"list\""));
-  EXPECT_THAT(told(a_node("log: {loggers: {x: LOUD}}")), HasSubstr("log.loggers.x LOUD is not known"));
+  EXPECT_THAT(told(a_node("log: {loggers: {x: LOUD}}")), HasSubstr("log.loggers.x LOUD is not a recognized log level"));
   EXPECT_THAT(told(a_node("log: {file_size: 10MB}")), HasSubstr("log.file_size 10MB is not an integer"));
 }
 
@@ -448,7 +448,7 @@ TEST(Effective, Watchdog) {
   for (const WatchdogRow& row : rows) {
     EXPECT_EQ(settled(a_node(fmt::format("watchdog: {{mode: {}}}", row.mode))).watchdog.mode, row.expected) << row.mode;
   }
-  EXPECT_THAT(told(a_node("watchdog: {mode: on}")), HasSubstr("warning: watchdog.mode True is not known: the watchdog is off"));
+  EXPECT_THAT(told(a_node("watchdog: {mode: on}")), HasSubstr("warning: watchdog.mode True is not a recognized mode, so the watchdog is disabled"));
   EXPECT_EQ(settled(a_node("watchdog: {safety_margin: -1}")).watchdog.safety_margin, -1s);
   EXPECT_THAT(told(a_node("watchdog: {safety_margin: -2}")), HasSubstr("watchdog.safety_margin -2 is out of range"));
 }
@@ -457,7 +457,7 @@ TEST(Effective, Tags) {
   const auto tags = settled(a_node("tags: {nofailover: 'false', failover_priority: 2, mine: [1]}")).tags;
   EXPECT_FALSE(tags.nofailover());
   EXPECT_TRUE(tags.custom.contains("mine"));
-  EXPECT_THAT(told(a_node("tags: {nofailover: 'false'}")), HasSubstr("tags.nofailover false is text, read as false"));
+  EXPECT_THAT(told(a_node("tags: {nofailover: 'false'}")), HasSubstr("tags.nofailover false is a string, and is read as false"));
   EXPECT_THAT(told(a_node("tags: {nofailover: true, failover_priority: 1}")),
               HasSubstr("Conflicting configuration between nofailover: True and failover_priority: 1. Defaulting to nofailover: True"));
   EXPECT_EQ(told(a_node("tags: {nosync: false, sync_priority: 1}")), "");
@@ -477,7 +477,7 @@ TEST(Effective, Bootstrap) {
   EXPECT_TRUE(settled(a_node("bootstrap: {}")).bootstrap);
   EXPECT_THAT(told(a_node("bootstrap: {method: restore}")), HasSubstr("error: bootstrap.method restore names a method without a command"));
   EXPECT_THAT(told(a_node("bootstrap: {initdb: [pgdata=/x]}")), HasSubstr("error: bootstrap.initdb pgdata option for initdb is not allowed"));
-  EXPECT_THAT(told(a_node("bootstrap: {users: {admin: {password: hunter2}}}")), HasSubstr("bootstrap.users has no effect; gone since Patroni 4"));
+  EXPECT_THAT(told(a_node("bootstrap: {users: {admin: {password: hunter2}}}")), HasSubstr("bootstrap.users has no effect; removed in Patroni 4"));
 }
 
 TEST(Effective, PathsCountFromWhereTheServiceStarts) {
@@ -496,8 +496,8 @@ TEST(Effective, ALineEndAfterAPasswordIsNoPartOfIt) {
   const auto settings = settled(local);
   EXPECT_EQ(settings.postgresql.superuser.password, "hunter2");
   EXPECT_EQ(settings.restapi.password, "x");
-  EXPECT_THAT(told(local), HasSubstr("postgresql.authentication.superuser.password *** ends with a line end, which is left out"));
-  EXPECT_THAT(told(local), HasSubstr("postgresql.authentication.replication.password *** has a line end in it"));
+  EXPECT_THAT(told(local), HasSubstr("postgresql.authentication.superuser.password *** ends with a line break, which is removed"));
+  EXPECT_THAT(told(local), HasSubstr("postgresql.authentication.replication.password *** contains a line break"));
 }
 
 TEST(Effective, WhatPatroniDoesNotBoundIsNotBounded) {
@@ -509,20 +509,20 @@ TEST(Effective, WhatPatroniDoesNotBoundIsNotBounded) {
 }
 
 TEST(Effective, ANameThatPostgresqlAltersIsTold) {
-  EXPECT_THAT(told(a_node("name: m\xC3\xBCnchen")), HasSubstr("warning: name m\xC3\xBCnchen has characters that PostgreSQL replaces"));
-  EXPECT_THAT(told(a_node("name: " + std::string(64, 'x'))), HasSubstr("is cut by PostgreSQL after 63 bytes"));
+  EXPECT_THAT(told(a_node("name: m\xC3\xBCnchen")), HasSubstr("warning: name m\xC3\xBCnchen contains characters that PostgreSQL replaces"));
+  EXPECT_THAT(told(a_node("name: " + std::string(64, 'x'))), HasSubstr("is truncated by PostgreSQL to 63 bytes"));
   EXPECT_EQ(told(a_node("name: " + std::string(63, 'x'))), "");
-  EXPECT_THAT(told(a_node("name: \"a\\nb\"")), HasSubstr("error: name a\\nb has a line end"));
+  EXPECT_THAT(told(a_node("name: \"a\\nb\"")), HasSubstr("error: name a\\nb contains a line break"));
 }
 
 TEST(Effective, WhatIsHardlyMeantSoIsTold) {
   const std::vector<std::pair<const char*, const char*>> rows{
-      {"name: 'db 1, south'", "has a comma"},
+      {"name: 'db 1, south'", "contains a comma"},
       {"scope: '\"demo\"'", "begins with a quotation mark"},
       {"scope: \u201cdemo\u201d", "begins with a quotation mark"},
-      {"scope: demo\u00a0", "has a no-break space"},
-      {"name: ${HOSTNAME}", "variables in it are not replaced"},
-      {"postgresql: {data_dir: $PGDATA}", "variables in it are not replaced"},
+      {"scope: demo\u00a0", "contains a no-break space"},
+      {"name: ${HOSTNAME}", "variables in it are not expanded"},
+      {"postgresql: {data_dir: $PGDATA}", "variables in it are not expanded"},
       {"restapi: {connect_address: 'http://10.0.0.1:8008'}", "expected HOST:PORT"},
       {"tags: {no_failover: true}", "did you mean nofailover?"},
       {"tags: {noSync: true}", "did you mean nosync?"},
@@ -536,7 +536,7 @@ TEST(Effective, WhatIsHardlyMeantSoIsTold) {
 
 TEST(Effective, ComplaintsSayWhereTheKeyStands) {
   Loaded loaded{.raw = a_node("log: {level: x}"), .origins = {{"log.level", "n.yml:7"}, {"log", "n.yml:6"}}};
-  EXPECT_THAT(all_text(make_settings(loaded).complaints), HasSubstr("error: n.yml:7: log.level x is not known"));
+  EXPECT_THAT(all_text(make_settings(loaded).complaints), HasSubstr("error: n.yml:7: log.level x is not a recognized log level"));
   loaded.origins.erase("log.level");
   EXPECT_THAT(all_text(make_settings(loaded).complaints), HasSubstr("error: n.yml:6: log.level"));
   loaded.complaints.push_back({.wrong = "is broken"});

@@ -80,15 +80,15 @@ TEST(Environment, AValueThatDoesNotConvertIsNamed) {
   const auto read = read_environment({{"PATRONI_LOG_FILE_SIZE", "10MB"}, {"PATRONI_RAFT_MAX_TIMEOUT", "abc"}, {"PATRONI_RESTAPI_ALLOWLIST", "[a"}}, {});
   EXPECT_EQ(json::value(read.tree), json::value(json::object{}));
   EXPECT_EQ(read.complaints.size(), 3u);
-  EXPECT_THAT(all_text(read.complaints), HasSubstr("environment variable PATRONI_LOG_FILE_SIZE: log.file_size 10MB is not usable as integer"));
-  EXPECT_THAT(all_text(read.complaints), HasSubstr("PATRONI_RESTAPI_ALLOWLIST: restapi.allowlist [a is not usable as list"));
+  EXPECT_THAT(all_text(read.complaints), HasSubstr("environment variable PATRONI_LOG_FILE_SIZE: log.file_size 10MB is not a valid integer"));
+  EXPECT_THAT(all_text(read.complaints), HasSubstr("PATRONI_RESTAPI_ALLOWLIST: restapi.allowlist [a is not a valid list"));
 }
 
 TEST(Environment, SectionsThatDoNotExistAreNotMade) {
   const auto read = read_environment({{"PATRONI_FOO_HOST", "x"}, {"PATRONI_ETCD3_LABELS", "x"}, {"PATRONI_SOMETHING", "for a callback"}}, {});
   EXPECT_THAT(read.tree, IsEmpty());
   EXPECT_EQ(read.complaints.size(), 2u) << all_text(read.complaints);
-  EXPECT_THAT(all_text(read.complaints), HasSubstr("PATRONI_FOO_HOST: names no key"));
+  EXPECT_THAT(all_text(read.complaints), HasSubstr("PATRONI_FOO_HOST: does not match any configuration key"));
 }
 
 TEST(Environment, AGuessedVariableGetsAHint) {
@@ -96,7 +96,7 @@ TEST(Environment, AGuessedVariableGetsAHint) {
   EXPECT_THAT(told("PATRONI_RESTAPI_AUTHENTICATION_PASSWORD"), HasSubstr("did you mean PATRONI_RESTAPI_PASSWORD?"));
   EXPECT_THAT(told("PATRONI_POSTGRESQL_DATADIR"), HasSubstr("did you mean PATRONI_POSTGRESQL_DATA_DIR?"));
   EXPECT_THAT(told("MATRIARCH_EMBEDDED_PEER"), HasSubstr("did you mean MATRIARCH_EMBEDDED_PEERS?"));
-  EXPECT_THAT(told("MATRIARCH_LOCK_COMMANDS"), HasSubstr("matriarch.lock_commands can only be set in the file"));
+  EXPECT_THAT(told("MATRIARCH_LOCK_COMMANDS"), HasSubstr("matriarch.lock_commands can only be set in the configuration file"));
   for (const char* name : {"PATRONI_ETCD3_USERNAME", "PATRONI_CONFIGURATION", "PATRONI_PORT_5432_TCP", "MATRIARCH_TEST_POSTGRES", "PGDATA"}) EXPECT_EQ(told(name), "");
 }
 

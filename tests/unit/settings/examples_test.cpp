@@ -23,7 +23,7 @@ std::filesystem::path sample(const char* name) { return source_folder() / "packa
 // The files of the repository can be read by everybody, and the samples say what is to be changed.
 std::string text_of(const Effective& effective) {
   Complaints complaints = effective.complaints;
-  std::erase_if(complaints, [](const Complaint& complaint) { return complaint.right == "chmod o-r" || complaint.wrong == "still has the text of the sample"; });
+  std::erase_if(complaints, [](const Complaint& complaint) { return complaint.right == "restrict it with chmod o-r" || complaint.wrong == "still has the placeholder from the sample file"; });
   return all_text(complaints);
 }
 
@@ -31,7 +31,7 @@ TEST(Examples, ThreeNodesWithEtcd3) {
   const auto effective = settings_of(example("three-nodes-etcd3.yml"));
   ASSERT_TRUE(effective.usable()) << all_text(effective.complaints);
   EXPECT_EQ(text_of(effective),
-            "warning: three-nodes-etcd3.yml:12: log.loggers.patroni.postgresql.postmaster has no effect; they are Python's; log.level holds for everything\n");
+            "warning: three-nodes-etcd3.yml:12: log.loggers.patroni.postgresql.postmaster has no effect; these loggers are Python's; log.level applies to everything\n");
   const auto& settings = effective.settings;
   EXPECT_EQ(std::get<model::EtcdSettings>(settings.store).hosts.size(), 3u);
   EXPECT_TRUE(std::get<model::EtcdSettings>(settings.store).https);

@@ -17,7 +17,7 @@ SampleFacts facts() { return {.host_name = "db1", .ip = "10.0.0.1", .postgres_ma
 TEST(GenerateSample, IsAFileForTheEmbeddedStore) {
   const std::string text = sample_configuration(facts());
   EXPECT_THAT(text, testing::StartsWith("scope: '#FIXME'\nname: db1\n\nlog:\n  format:"));
-  EXPECT_THAT(text, HasSubstr("\n# The consensus of the cluster."));
+  EXPECT_THAT(text, HasSubstr("\n# The embedded Raft store."));
   EXPECT_THAT(text, HasSubstr("embedded:\n  advertise: 10.0.0.1:7400\n"));
   EXPECT_THAT(text, HasSubstr("\n# This section is used only once"));
   EXPECT_LT(text.find("bootstrap:"), text.find("postgresql:\n  auth"));

@@ -60,10 +60,12 @@ TEST(Kubeconfig, PathsAreBesideTheFile) {
 }
 
 TEST(Kubeconfig, WhatIsMissingIsNamed) {
-  EXPECT_THAT(refusal(kFile, "kind-kind"), HasSubstr("has no context kind-kind: name one of its contexts"));
+  EXPECT_THAT(refusal(kFile, "kind-kind"),
+              HasSubstr("has no context kind-kind: set kubernetes.context to one of its contexts"));
   EXPECT_EQ(refusal(kFile, "lost"), "has no cluster gone");
-  EXPECT_THAT(refusal(kFile, "cloud"), HasSubstr("lets a program log in as cloud, which is not supported"));
-  EXPECT_EQ(refusal("- a\n", ""), "is no kubeconfig");
+  EXPECT_THAT(refusal(kFile, "cloud"),
+              HasSubstr("uses an exec or auth-provider plugin for user cloud, which is not supported"));
+  EXPECT_EQ(refusal("- a\n", ""), "is not a kubeconfig file");
   EXPECT_THAT(refusal("a: [", ""), HasSubstr("is not valid YAML"));
   EXPECT_THAT(refusal("kind: Config\nclusters:\n\t- name: a\n\t  cluster: {}\n", ""),
               testing::ContainsRegex("kubeconfig:3: .*tab"));

@@ -107,10 +107,10 @@ TEST_F(Local, WhatCannotBeReadIsNamedWithTheUser) {
 TEST_F(Local, SecretsThatAreNoneAreTold) {
   const std::string path = write("a.yml", "scope: s\nrestapi: {authentication: {username: u, password: CHANGE-ME}}\n");
   fs::permissions(path, fs::perms::owner_read | fs::perms::others_read);
-  EXPECT_THAT(all_text(load_from(path).complaints), HasSubstr("can be read by every user of this machine; chmod o-r"));
-  EXPECT_THAT(all_text(load_from(path).complaints), HasSubstr("a.yml:2: restapi.authentication.password still has the text of the sample"));
+  EXPECT_THAT(all_text(load_from(path).complaints), HasSubstr("is world-readable; restrict it with chmod o-r"));
+  EXPECT_THAT(all_text(load_from(path).complaints), HasSubstr("a.yml:2: restapi.authentication.password still has the placeholder from the sample file"));
   fs::permissions(path, fs::perms::owner_read);
-  EXPECT_THAT(all_text(load_from(path).complaints), Not(HasSubstr("every user")));
+  EXPECT_THAT(all_text(load_from(path).complaints), Not(HasSubstr("world-readable")));
   EXPECT_EQ(all_text(load_from(write("b.yml", "scope: s\n")).complaints), "") << "nothing to hide";
 }
 

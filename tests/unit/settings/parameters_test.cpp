@@ -82,7 +82,7 @@ TEST(Parameters, LocalOnesWinButNotTheControlled) {
   EXPECT_THAT(merged, Not(Contains(testing::Key("archive_mode"))));
   EXPECT_THAT(merged, Contains(Pair("log_line_prefix", "l")));
   EXPECT_THAT(merged, Not(Contains(testing::Key("Log_Line_Prefix"))));
-  EXPECT_THAT(all_text(complaints), HasSubstr("postgresql.parameters.max_connections has no effect; all nodes must agree"));
+  EXPECT_THAT(all_text(complaints), HasSubstr("postgresql.parameters.max_connections has no effect; it must be the same on all nodes"));
 }
 
 TEST(Parameters, ListsAndMappingsAreErrors) {

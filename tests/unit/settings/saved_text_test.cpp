@@ -40,17 +40,17 @@ TEST(SavedText, WideCharactersArriveWholeOrNotAtAll) {
       parse_yaml("\xFF\xFE" + utf16("# x\r\na: ", true) + "\x0D\x01\x3D\xD8\x80\xDE" + utf16("\r\n", true), "node.yml");
   ASSERT_TRUE(document) << to_text(document.error());
   EXPECT_EQ(document->value, (boost::json::value{{"a", "č🚀"}}));
-  EXPECT_THAT(error_of("\xFF\xFE\0\0\0\xD8\0\0"s), HasSubstr("save it as UTF-8"));
+  EXPECT_THAT(error_of("\xFF\xFE\0\0\0\xD8\0\0"s), HasSubstr("throughout: save it as UTF-8"));
   EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "tags:\n  nofailover: true\n"),
-              HasSubstr("is not all that"));
-  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "b: 22\n"), HasSubstr("is not all that"));
-  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "b: 222"), HasSubstr("is not all that"));
-  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n# x", true) + "\nb: 22"), HasSubstr("is not all that"));
-  EXPECT_THAT(error_of("\xFF\xFE\0\0a\0\0\0:\0\0\0"s), HasSubstr("save the file as UTF-8")) << "UTF-32";
-  EXPECT_THAT(error_of("\0\0\xFE\xFF\0\0\0a\0\0\0:"s), HasSubstr("save the file as UTF-8")) << "UTF-32";
+              HasSubstr("is not valid UTF-16"));
+  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "b: 22\n"), HasSubstr("is not valid UTF-16"));
+  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n", true) + "b: 222"), HasSubstr("is not valid UTF-16"));
+  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: 1\n# x", true) + "\nb: 22"), HasSubstr("is not valid UTF-16"));
+  EXPECT_THAT(error_of("\xFF\xFE\0\0a\0\0\0:\0\0\0"s), HasSubstr("may be in UTF-32: save it as UTF-8"));
+  EXPECT_THAT(error_of("\0\0\xFE\xFF\0\0\0a\0\0\0:"s), HasSubstr("may be in UTF-32: save it as UTF-8"));
   EXPECT_EQ(read_saved_text("\xFE\xFF" + utf16("# ", false) + "\x54\x0C\x4E\x0A"), "# 同上");
   EXPECT_EQ(read_saved_text("\xFF\xFE" + utf16("# x\ra: 1\r\n", true)), "# x\na: 1\n");
-  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: x", true) + "\0\xDC"s), HasSubstr("is not all that"));
+  EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: x", true) + "\0\xDC"s), HasSubstr("is not valid UTF-16"));
   EXPECT_THAT(error_of("\xFF\xFE" + utf16("a: x\0y"s, true)), HasSubstr("control character"));
   EXPECT_THAT(error_of(std::string(64, '\0')), HasSubstr("control character"));
   EXPECT_THAT(error_of("a: 1\n\0\0\0\0"s), HasSubstr("control character"));
@@ -90,10 +90,10 @@ TEST(SavedText, ABlankThatIsNoneIsNamed) {
 }
 
 TEST(SavedText, TheLikelyCauseStandsBesideTheParsersWords) {
-  EXPECT_THAT(error_of("a:\n  b: 1\n\tc: 2\n"), HasSubstr("line 3 has a tab at its beginning"));
+  EXPECT_THAT(error_of("a:\n  b: 1\n\tc: 2\n"), HasSubstr("line 3 is indented with a tab"));
   EXPECT_THAT(error_of("a: {user: x, password: %y}\n"), HasSubstr("begins with %: put it in quotes"));
-  EXPECT_THAT(error_of("```yaml\na: 1\n```\n"), HasSubstr("line 1 is a mark of Markdown"));
-  EXPECT_THAT(error_of("scope: x\nname:db1\nlog: {}\n"), HasSubstr("line 2 lacks a blank after its colon"));
+  EXPECT_THAT(error_of("```yaml\na: 1\n```\n"), HasSubstr("line 1 is a Markdown code fence"));
+  EXPECT_THAT(error_of("scope: x\nname:db1\nlog: {}\n"), HasSubstr("line 2 lacks a space after the colon"));
   EXPECT_THAT(error_of("a: @x\n"), HasSubstr("begins with @: put it in quotes"));
   EXPECT_THAT(error_of("a: *x\n"), HasSubstr("begins with *: put it in quotes"));
 }

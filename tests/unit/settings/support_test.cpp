@@ -40,7 +40,7 @@ TEST(Support, OpenMappingsTakeAnyName) {
 }
 
 TEST(Support, WhatHasNoEffectIsSaid) {
-  EXPECT_EQ(told("{log: {loggers: {patroni.ha: DEBUG}}}"), "warning: log.loggers.patroni.ha has no effect; they are Python's; log.level holds for everything\n");
+  EXPECT_EQ(told("{log: {loggers: {patroni.ha: DEBUG}}}"), "warning: log.loggers.patroni.ha has no effect; these loggers are Python's; log.level applies to everything\n");
   EXPECT_THAT(told("{restapi: {request_queue_size: 5}}"), HasSubstr("has no effect"));
 }
 
@@ -61,8 +61,8 @@ TEST(Support, WhatTellsKubernetesHasTheKeysOfItsSection) {
 }
 
 TEST(Support, KeysWithoutEffectSayWhy) {
-  EXPECT_THAT(told("{thread_pool_size: 8}"), HasSubstr("warning: thread_pool_size has no effect; the threads are few"));
-  EXPECT_THAT(told("{ttl: 20}"), HasSubstr("warning: ttl has no effect; belongs to the dynamic configuration"));
+  EXPECT_THAT(told("{thread_pool_size: 8}"), HasSubstr("warning: thread_pool_size has no effect; Matriarch uses a small, fixed number of threads"));
+  EXPECT_THAT(told("{ttl: 20}"), HasSubstr("warning: ttl has no effect; set it in the dynamic configuration"));
 }
 
 TEST(Support, WhatNeedsARestartStaysAsItIs) {

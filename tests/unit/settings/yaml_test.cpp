@@ -48,7 +48,7 @@ TEST(Yaml, Tags) {
   EXPECT_THAT(error_of("a: !python/object x"), HasSubstr("test.yml:1: has a tag that is not supported"));
   EXPECT_THAT(error_of("a: !foo [x]"), HasSubstr("not supported on a list"));
   EXPECT_THAT(error_of("a: !!set {x}"), HasSubstr("not supported on a mapping"));
-  EXPECT_THAT(error_of("a: !!int x"), HasSubstr("does not fit its tag"));
+  EXPECT_THAT(error_of("a: !!int x"), HasSubstr("does not match its tag"));
 }
 
 TEST(Yaml, DuplicateKeysWarnAndTheLastCounts) {
@@ -56,7 +56,7 @@ TEST(Yaml, DuplicateKeysWarnAndTheLastCounts) {
   ASSERT_TRUE(document);
   EXPECT_EQ(document->value, json::parse(R"({"a":3,"b":{"c":2}})"));
   ASSERT_EQ(document->warnings.size(), 2u);
-  EXPECT_EQ(to_text(document->warnings[0]), "warning: x.yml:4: b.c is given twice; the last one counts");
+  EXPECT_EQ(to_text(document->warnings[0]), "warning: x.yml:4: b.c appears twice; the last value is used");
   EXPECT_EQ(document->warnings[1].path, "a");
 }
 
@@ -70,21 +70,21 @@ TEST(Yaml, ErrorsNameFileAndLine) {
   EXPECT_THAT(error_of("a: 1\nb: [1, 2\nc: 3\n"), HasSubstr("test.yml:"));
   EXPECT_THAT(error_of("a: 1\nb: [1, 2\nc: 3\n"), HasSubstr("is not valid YAML"));
   EXPECT_THAT(error_of("a: b: c"), HasSubstr("test.yml:1: is not valid YAML"));
-  EXPECT_THAT(error_of("a: 1\n---\nb: 2\n"), HasSubstr("more than one document"));
-  EXPECT_THAT(error_of("a: ="), HasSubstr("bare ="));
-  EXPECT_THAT(error_of("a: <<"), HasSubstr("bare <<"));
+  EXPECT_THAT(error_of("a: 1\n---\nb: 2\n"), HasSubstr("more than one YAML document"));
+  EXPECT_THAT(error_of("a: ="), HasSubstr("unquoted ="));
+  EXPECT_THAT(error_of("a: <<"), HasSubstr("unquoted <<"));
   EXPECT_THAT(error_of("<<: text"), HasSubstr("merges (<<) something that is not a mapping"));
   EXPECT_THAT(error_of("? [a]\n: b"), HasSubstr("as a key"));
   EXPECT_THAT(error_of("a: *nowhere"), HasSubstr("is not valid YAML"));
-  EXPECT_THAT(error_of("a: &x [*x]"), HasSubstr("alias to a value that contains it"));
+  EXPECT_THAT(error_of("a: &x [*x]"), HasSubstr("has a recursive alias"));
 }
 
 TEST(Yaml, BytesThatAreNoTextAreErrors) {
-  EXPECT_THAT(error_of("a: \xff"), HasSubstr("is not UTF-8"));
-  EXPECT_THAT(error_of("a: \xed\xa0\x80"), HasSubstr("is not UTF-8"));
-  EXPECT_THAT(error_of("a: \xc0\x80"), HasSubstr("is not UTF-8"));
+  EXPECT_THAT(error_of("a: \xff"), HasSubstr("is not valid UTF-8"));
+  EXPECT_THAT(error_of("a: \xed\xa0\x80"), HasSubstr("is not valid UTF-8"));
+  EXPECT_THAT(error_of("a: \xc0\x80"), HasSubstr("is not valid UTF-8"));
   EXPECT_THAT(error_of(std::string_view("a: \0", 4)), HasSubstr("control character (0x00)"));
-  EXPECT_THAT(error_of("a: 1\n\x04\nb: 2"), HasSubstr("test.yml:2: has a control character"));
+  EXPECT_THAT(error_of("a: 1\n\x04\nb: 2"), HasSubstr("test.yml:2: contains a control character"));
   EXPECT_EQ(value_of("\xEF\xBB\xBF" "a: \xC3\xA9").at("a"), json::value("\xC3\xA9"));
 }
 
@@ -106,7 +106,7 @@ TEST(Yaml, DepthSizeAndAliasesAreBounded) {
   EXPECT_THAT(error_of(laughs), HasSubstr("more than 100000 values"));
   std::string long_text = fmt::format("a: &a {}\nb: [", std::string(100'000, 'x'));
   for (int i = 0; i < 200; ++i) long_text += "*a, ";
-  EXPECT_THAT(error_of(long_text + "]"), HasSubstr("is too long, aliases expanded"));
+  EXPECT_THAT(error_of(long_text + "]"), HasSubstr("is too long after aliases are expanded"));
   std::string chain = "a0: &a0 [x]\n";
   for (int i = 1; i < 100; ++i) chain += fmt::format("a{0}: &a{0} [*a{1}]\n", i, i - 1);
   EXPECT_THAT(error_of(chain), HasSubstr("nested deeper"));

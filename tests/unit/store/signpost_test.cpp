@@ -117,8 +117,8 @@ TEST_F(SignpostTest, WhatWasMissedIsMadeUpFor) {
   loop_.run_until([&] { return says("pg1", "primary") && pods_["pg2"].empty(); });
   signpost->follow(a_cluster("pg1"));
   loop_.run_until([&] { return told_.size() == 2; });
-  EXPECT_THAT(told_[0], testing::HasSubstr("the cluster goes on without"));
-  EXPECT_EQ(told_[1], "the Pods are labelled by their roles again");
+  EXPECT_THAT(told_[0], testing::HasSubstr("the cluster keeps running"));
+  EXPECT_EQ(told_[1], "the Pods' role labels are up to date again");
 }
 
 }  // namespace

@@ -121,7 +121,7 @@ TEST_F(PeerLinkTest, AWrongSecretIsRefusedAndNamedOnBothSides) {
   const auto answer = call(two);
   ASSERT_FALSE(answer);
   EXPECT_FALSE(answer.error().may_have_arrived);
-  expect_said(one, "calls itself pg2");
+  expect_said(one, "claims to be pg2");
   expect_said(one, "embedded.secret");
   expect_said(two, "embedded.secret");
 }

@@ -126,7 +126,7 @@ TEST(Access, WithoutAUserNoTokenIsGiven) {
 TEST(Errors, ALeaderOfAnotherVersionIsNotTakenForNone) {
   const auto error = error_of(ProposeFailure::kUnread);
   EXPECT_EQ(error.code, RpcCode::kUnavailable);
-  EXPECT_THAT(error.message, testing::HasSubstr("another version"));
+  EXPECT_THAT(error.message, testing::HasSubstr("different versions"));
 }
 
 TEST(Address, OnlyHostAndPort) {
