@@ -199,7 +199,7 @@ def test_an_asynchronous_standby_reads_the_archive_until_the_deadline(build, han
         old.kill_everything()
         new = next_primary(herd, old, 30)
         assert new.rows_so_far("SELECT count(*) FROM filled") == (None if hangs else [(2,)])
-        assert not hangs or "did not answer within 5 s" in new.log.read_text()
+        assert not hangs or "the archive did not respond within 5 s" in new.log.read_text()
 
 
 def test_a_standby_that_lives_on_the_archive_asks_it_as_rarely_as_postgresql_does(build):

@@ -18,4 +18,4 @@ def test_a_dropped_table_comes_back_and_the_sites_files_stay(build):
         assert "with the last commit at" in cluster.do("restore", "--to-name", "2 minutes before", "--force", "--finish")
         cluster.all_have(rows)
         assert [(node.data / "backup_notes.txt").read_text() for node in cluster.nodes] == [node.name for node in cluster.nodes]
-        system.wait_until(lambda: "to now. If the primary were lost" in cluster.do("backup", "list"), 10, "the present can be restored")
+        system.wait_until(lambda: "to now (to about " in cluster.do("backup", "list"), 10, "the present can be restored")

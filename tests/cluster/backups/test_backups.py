@@ -18,7 +18,7 @@ from herd.marks import needs_root
 def cluster(build):
     with DayTwo(build) as herd:
         herd.start()
-        assert "no backups yet" in herd.refuses("backup", "now")
+        assert "backups are not set up" in herd.refuses("backup", "now")
         herd.do("backup", "setup", "--repo", herd.repository, "--force")
         yield herd
 
@@ -39,7 +39,7 @@ def drop_table(cluster):
 def test_the_first_backup_can_be_verified(cluster):
     assert [one["type"] for one in backups(cluster)] == ["full"]
     assert "every row was read" in cluster.do("backup", "verify")
-    assert "; verified 2" in cluster.ctl("status").stdout
+    assert "; last restore test passed 2" in cluster.ctl("status").stdout
     assert not cluster.causes().keys() & {"backup_overdue", "repository_trouble", "archive_gap", "operation_unfinished"}
 
 
@@ -49,7 +49,8 @@ def test_a_mistyped_option_leaves_the_backups_working(cluster):
 
 
 @pytest.mark.parametrize("target, words", [("Wed Jan  1 10:00:00 UTC 2020", "before the oldest backup"), ("-30d", "before the oldest backup"),
-                                           ("05/06/2020", "is no time"), ("Wed Jan  1 10:00:00 XYZ 2020", "is no time"), ("relaese", "no restore point named"),
+                                           ("05/06/2020", "is not a valid time"), ("Wed Jan  1 10:00:00 XYZ 2020", "is not a valid time"),
+                                           ("relaese", "no restore point named"),
 
                                            ("2200-01-01 10:00Z", "in the future"), ("FF/0", "in the future")])
 def test_a_bad_target_stops_nothing(cluster, target, words):
@@ -72,8 +73,8 @@ def test_a_dropped_table_comes_back_after_a_switchover(cluster):
 
     assert "down until you decide" in cluster.do("restore", "--to", moment, "--force")
     said = cluster.ctl("status").stdout
-    assert "restore --finish" in said and "does not reach the store" not in said and cluster.leader() is None
-    assert "restore has not ended" in cluster.refuses("rolling-restart", "--force")
+    assert "restore --finish" in said and "cannot reach the store" not in said and cluster.leader() is None
+    assert "restore has not finished" in cluster.refuses("rolling-restart", "--force")
     cluster.do("restore", "--finish")
     cluster.all_have(rows)
     assert len(list(cluster.work.glob("n?/data.before-restore-*/PG_VERSION"))) == 1
@@ -87,7 +88,7 @@ def test_a_recovery_that_meets_damage_is_taken_back(cluster):
     spoil = '$real "$@"; printf XXXXXXXX | dd of=${!#} bs=1 seek=64 conv=notrunc; exit'
     with cluster.before_pgbackrest(f'[[ "$*" == *"archive-get {damaged.name[:24]} pg_wal"* ]] && {{ {spoil}; }}'):
         said = cluster.refuses("restore", "--to-name", "3 files later", "--force")
-    assert f"{damaged.name[:24]} is damaged" in said and "was taken back" in said and damaged.read_bytes() == whole
+    assert f"{damaged.name[:24]} is corrupt" in said and "were rolled back" in said and damaged.read_bytes() == whole
     cluster.all_have(rows)
     assert cluster.leader().query("SELECT one FROM staging") == [(1,)]
     assert len(list(cluster.work.glob("n?/data.before-restore-*"))) == 1, "only that of the test before"
@@ -107,7 +108,7 @@ def test_a_restore_that_went_too_far_back_is_followed_by_a_later_one(cluster):
     cluster.write("DROP TABLE rows")
     cluster.do("restore", "--to", early, "--force", "--finish")
     cluster.all_have(few)
-    assert "had given that timeline up" in cluster.do("restore", "--to", late, "--force", "--finish")
+    assert "abandoned by an earlier restore" in cluster.do("restore", "--to", late, "--force", "--finish")
     cluster.all_have(more)
 
 
@@ -115,7 +116,7 @@ def test_backups_wait_for_each_other(cluster):
     before = len(backups(cluster))
     with concurrent.futures.ThreadPoolExecutor() as pool:
         said = list(pool.map(lambda _: cluster.do("backup", "now", "--type", "incr"), range(2)))
-    assert any("waiting for the backup" in one for one in said)
+    assert any("waiting for the running backup" in one for one in said)
     assert [one["type"] for one in backups(cluster)][-2:] == ["incr", "incr"] and len(backups(cluster)) <= before + 2
 
 
@@ -152,7 +153,7 @@ def test_a_standby_is_made_anew_from_the_repository(cluster):
 def test_a_gap_is_named_until_the_schedule_has_taken_a_backup(cluster):
     _, lost, _ = (cluster.archive_a_row() for _ in range(3))
     lost.write_bytes(b"")
-    assert "the archive lacks" in cluster.refuses("backup", "verify")
+    assert "the WAL archive is missing" in cluster.refuses("backup", "verify")
     assert {"archive_gap", "backup_unverified"} <= cluster.causes().keys()
     before = backups(cluster)[-1]["ended"]
     cluster.configure(**{"matriarch.backup.every": "20s"})
@@ -183,7 +184,7 @@ def test_damaged_pages_are_named_and_cost_no_sound_backup(build):
             table.seek(4000)
             table.write(b"damage")
         for _ in range(2):
-            assert "wrong checksums" in cluster.refuses("backup", "now", "--type", "full", "--member", standby.name)
+            assert "invalid checksums" in cluster.refuses("backup", "now", "--type", "full", "--member", standby.name)
         assert "damaged_pages" in cluster.causes()
         cluster.do("switchover", "--force")
         cluster.wait_healthy()
@@ -222,7 +223,7 @@ def test_a_backup_that_has_failed_its_trial_displaces_no_sound_one(build):
         with open(alone.repository / "backup" / alone.scope / backups(alone)[-1]["label"] / "bundle/1", "r+b") as bundle:
             bundle.seek(100_000)
             bundle.write(b"damage" * 1000)
-        assert "counts no more" in alone.refuses("backup", "verify")
+        assert "has been marked as unusable" in alone.refuses("backup", "verify")
         alone.do("backup", "now")
         assert [(one["type"], one["usable"]) for one in backups(alone)] == [("full", True), ("full", False), ("full", True)]
         alone.do("backup", "verify")
@@ -239,7 +240,7 @@ def test_an_outage_during_a_trial_spoils_no_backup(build):
             alone.do("backup", "verify")
         assert (alone.repository / "brief").exists()
         with alone.before_pgbackrest(f"name=lasting; {outage}; mv {everything} {everything}.away; exit $code; }}"):
-            assert "is it mounted" in alone.refuses("backup", "verify")
+            assert "is the repository mounted" in alone.refuses("backup", "verify")
         everything.with_suffix(".away").rename(everything)
         assert [one["usable"] for one in backups(alone)] == [True]
 
@@ -274,7 +275,7 @@ def test_a_second_setup_keeps_encryption_and_retention(build):
         for _ in range(3):
             alone.do("backup", "now", "--type", "full")
         assert len(backups(alone)) == 3
-        assert "not encrypted any more" in alone.do("backup", "setup", "--repo", third, "--option", "repo1-cipher-type=none")
+        assert "no longer encrypted" in alone.do("backup", "setup", "--repo", third, "--option", "repo1-cipher-type=none")
         assert "second had the passphrase first" in (alone.nodes[0].directory / "pgbackrest.conf").read_text()
         assert "write 7d" in alone.refuses("edit-config", "--force", "-s", "matriarch.backup.full_every=7")
         alone.do("edit-config", "--force", "-s", "matriarch.backup.full_every=2w", "-s", "matriarch.backup.verify_every=never")
@@ -295,7 +296,7 @@ def test_a_newer_tablespace_is_not_written_to(build):
         alone.do("backup", "setup", "--repo", alone.repository, "--force")
         rows, moment = alone.add_row(), alone.now()
         alone.leader().connect().cursor().execute(f"CREATE TABLESPACE late LOCATION '{system.owned_directory(alone.work / 'late')}'")
-        assert "newer than the backup" in alone.refuses("backup", "verify")
+        assert "is newer than backup" in alone.refuses("backup", "verify")
         assert alone.rows_beside("--to", moment) == rows
         alone.do("backup", "now")
         alone.do("backup", "verify")
@@ -363,7 +364,7 @@ def test_the_repositorys_keys_cross_the_network_in_clear_only_if_that_is_allowed
         herd.start()
         files = [node.directory / "pgbackrest.conf" for node in herd.nodes]
         setup = ("backup", "setup", "--repo", herd.repository, "--option=repo1-cipher-type=aes-256-cbc", "--option=repo1-cipher-pass=Sesame", "--force")
-        assert "n1, n2 has no TLS" in herd.refuses(*setup)
+        assert "n1, n2 does not use TLS" in herd.refuses(*setup)
         assert not any(file.read_text() for file in files) and not any(herd.repository.iterdir())
         herd.do(*setup, "--allow-plain-http")
         lacking = herd.replicas()[0].directory / "pgbackrest.conf"

@@ -62,28 +62,28 @@ def test_it_fetches_two_manifests_and_two_listings_however_many_backups_there_ar
 
 def test_a_file_that_has_changed_shows_at_the_next_look(cluster):
     with overwritten(cluster, labels(cluster)[2], "bundle/1", lambda content: content[:-1], keeps_time=True):
-        assert flaws(cluster) == ["", "", "the repository lacks its bundle 1", ""]
+        assert flaws(cluster) == ["", "", "the repository is missing its bundle 1", ""]
     with overwritten(cluster, labels(cluster)[1], "backup.manifest*", zeros):
-        assert flaws(cluster) == ["", "the repository lacks its manifest", "", ""]
+        assert flaws(cluster) == ["", "the repository is missing its manifest", "", ""]
 
 
 def test_so_does_damage_that_no_listing_shows_in_the_oldest_and_the_newest(cluster):
     with overwritten(cluster, labels(cluster)[0], "backup.manifest*", zeros, keeps_time=True):
-        assert flaws(cluster) == ["the repository lacks its manifest", f"the repository lacks its base, {labels(cluster)[0]}", "", ""]
+        assert flaws(cluster) == ["the repository is missing its manifest", f"the repository is missing its prior backup {labels(cluster)[0]}", "", ""]
     with overwritten(cluster, labels(cluster)[3], "backup.manifest*", zeros, keeps_time=True):
-        assert flaws(cluster) == ["", "", "", "the repository lacks its manifest"]
+        assert flaws(cluster) == ["", "", "", "the repository is missing its manifest"]
 
 
 def test_neither_a_restore_nor_an_expiry_relies_on_an_earlier_look(cluster):
     before = labels(cluster)
     [position] = re.findall(r'backup-lsn-stop="(.*)"', next(cluster.repository.glob(f"backup/*/{before[2]}/backup.manifest")).read_text())
     plan = "restore", "--to", position, "--beside", cluster.nodes[0].directory / "beside", "--dry-run"
-    assert f"takes the backup {before[2]} " in cluster.do(*plan)
+    assert f"uses backup {before[2]} " in cluster.do(*plan)
     with overwritten(cluster, before[2], "backup.manifest*", zeros, keeps_time=True):
-        assert f"takes the backup {before[1]} " in cluster.do(*plan)
-        assert flaws(cluster)[2] == "the repository lacks its manifest"
+        assert f"uses backup {before[1]} " in cluster.do(*plan)
+        assert flaws(cluster)[2] == "the repository is missing its manifest"
     with overwritten(cluster, before[2], "backup.manifest*", zeros, keeps_time=True):
-        assert "nothing has expired" in cluster.refuses("backup", "expire", "--keep", 2, "--force")
+        assert "nothing was expired" in cluster.refuses("backup", "expire", "--keep", 2, "--force")
     assert labels(cluster) == before
 
 

@@ -113,7 +113,7 @@ def test_a_wrong_delete_is_picked_from_a_list(shop):
     living = shop.digest("people")
     said = shop.restore("people", answer="2\n")
     assert [line.split(" at ")[0].strip() for line in said.splitlines() if "(--to " in line] == [
-        "1. 0 deleted and 1 updated rows", "2. 1990 deleted and 0 updated rows", "3. 0 deleted and 150 updated rows"]
+        "1. 0 rows deleted and 1 updated", "2. 1990 rows deleted and 0 updated", "3. 0 rows deleted and 150 updated"]
     assert (shop.digest("people_restored"), shop.digest("people")) == (rows, living)
 
 
@@ -176,9 +176,9 @@ def test_functions_that_count_on_the_search_path_and_what_has_to_be_changed_in_t
              "CREATE POLICY p ON geo USING (may(geo))", *["CREATE INDEX ON geo USING gist (ll_to_earth(la, 2))"] * (VERSION < 17))
     rows = shop.digest("geo")
     shop.sql("TRUNCATE geo")
-    assert "give the column a plain type in the copy" in (said := shop.restore("geo", code=1))
+    assert "change the column to a plain type in the temporary instance" in (said := shop.restore("geo", code=1))
     shop.in_copy(said, "ALTER TABLE geo ALTER tags TYPE text[]")
-    assert "whole row to a function has to be dropped in the copy" in shop.restore("geo", code=1)
+    assert "whole row to a function must be dropped in the temporary instance" in shop.restore("geo", code=1)
     shop.in_copy(said, "DROP POLICY p ON geo")
     shop.restore("geo")
     assert shop.digest("geo_restored") == rows
@@ -190,7 +190,7 @@ def test_the_copy_stays_while_it_has_large_objects_that_did_not_come_back(shop):
              "SELECT count(lo_from_bytea(0, 'same')) FROM generate_series(1, 1100)",
              "SELECT lo_put(one, 0, 'new'), lo_unlink(many[1]), lo_unlink(words::oid) FROM docs; DROP TABLE docs", database="files")
     said = shop.says("restore", "--table", "files.public.docs", timeout=300)
-    assert "2 are still missing and 1 have another content" in said and shop.digest("docs", database="files")[0] == 1
+    assert "2 are still missing and 1 now have different content" in said and shop.digest("docs", database="files")[0] == 1
     assert shop.in_copy(said, "SELECT encode(lo_get(one) || lo_get(many[1]), 'escape') FROM docs", "files") == "oldlisted"
     shop.do(*shlex.split(re.search("`(restore --beside .*? --remove)`", said)[1]), timeout=120)
     assert not shop.copy.exists()
@@ -208,7 +208,7 @@ def test_the_large_objects_of_deleted_rows_come_along(shop):
     had = shop.sql(objects)
     shop.sql("DELETE FROM scans WHERE id <= 110")
     said = shop.restore("scans", answer="1\n")
-    assert shop.sql(objects) == had and len(had) == 120 and "110 large objects" in said
+    assert shop.sql(objects) == had and len(had) == 120 and "110 deleted large objects" in said
     assert [shop.sees(role, f"SELECT length(lo_get({shared}))") for role in ("clerk", "reader", "intern")] == [32, 32, None]
 
 
@@ -216,7 +216,7 @@ def test_names_of_another_encoding_are_printed_in_utf8(shop):
     shop.sql("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0")
     rows = shop.fill("größe", database="latin")
     shop.sql("DROP TABLE größe", database="latin")
-    assert 'public."größe" is back' in shop.restore("größe")
+    assert 'public."größe" was restored' in shop.restore("größe")
     assert shop.digest("größe", database="latin") == rows
 
 
@@ -277,9 +277,9 @@ def test_it_returns_to_its_tablespaces_if_they_are_there_and_have_room(shop):
         try:
             system.check("fallocate", "-l", "200M", shop.work / "cold/filler")
             for table in ("frozen.public.films", "placed"):
-                assert f"n1: {shop.work / 'cold'} has " in shop.restore(table, code=1)
+                assert f"n1: not enough disk space: {shop.work / 'cold'} has " in shop.restore(table, code=1)
             (shop.work / "cold/filler").unlink()
-            assert "tablespace brief is gone" in shop.restore("placed")
+            assert "tablespace brief no longer exists" in shop.restore("placed")
             assert shop.digest("placed") == rows and shop.sql(places) == had and len(had) == 4
             assert shop.sql("SELECT has_tablespace_privilege('clerk', 'cold', 'CREATE')") == [(False,)]
         finally:
@@ -324,18 +324,19 @@ def test_an_interrupt_ends_the_work_and_the_events_tell_of_it(shop):
     with shop.in_the_middle("halted") as command:
         assert str(shop.copy) in interrupt(command)
     assert shop.sql("SELECT to_regclass('halted')") == [(None,)]
-    assert f"stays in {shop.copy}" in shop.do("events")
+    assert f"is kept in {shop.copy}" in shop.do("events")
     fetched = (shop.copy / "matriarch.beside").stat().st_mtime_ns
     with shop.in_the_middle("halted") as command:
         assert (shop.copy / "matriarch.beside").stat().st_mtime_ns == fetched
         time.sleep(15)  # a command that goes on asking is not taken for an interrupted one
     said = command.communicate(timeout=120)[0]
     assert command.returncode == 0 and shop.digest("halted") == rows, said
-    assert "public.halted is back in the database postgres, with 50 rows" in shop.do("events")
+    assert "public.halted was restored in database postgres, with 50 rows" in shop.do("events")
 
 
-@pytest.mark.parametrize("words, says", [(["a b"], "is no name"), (["a.b.c.d"], "too many parts"), (["nowhere.public.rows"], "no database nowhere"),
-                                         (["never"], "there is no table never"), (["rows"], "was not dropped or truncated")])
+@pytest.mark.parametrize("words, says", [(["a b"], "is not a valid SQL name"), (["a.b.c.d"], "too many dotted names"),
+                                         (["nowhere.public.rows"], "database nowhere does not exist"),
+                                         (["never"], "table never does not exist"), (["rows"], "has not been dropped or truncated")])
 def test_what_cannot_be_found_is_refused(shop, words, says):
     assert says in shop.restore(*words, code=1)
     assert not shop.copy.exists()

@@ -63,7 +63,7 @@ def test_a_former_owners_code_does_not_run_for_the_new_one(shop):
     shop.restore("checked")
     assert shop.digest("taken.seen")[0] == 0
     assert [shop.sees(role, "SELECT count(*) FROM taken.checked_restored") for role in ("postgres", "clerk")] == [1, None]
-    assert "taken.spy(integer) of clerk" in (said := shop.restore("indexed", code=1))
+    assert "taken.spy(integer) (owner: clerk)" in (said := shop.restore("indexed", code=1))
     shop.in_copy(said, "DROP INDEX taken.i")
     shop.restore("indexed")
     assert (shop.digest("taken.indexed_restored")[0], shop.digest("taken.seen")[0]) == (1, 0)
@@ -76,7 +76,7 @@ def test_nor_does_a_check_that_is_added_after_the_rows(shop):
              "ALTER TABLE late.looped ADD CONSTRAINT c CHECK (late.counts()); INSERT INTO late.looped VALUES (1)", "RESET ROLE",
              "TRUNCATE late.looped, late.seen", "ALTER TABLE late.looped DROP CONSTRAINT c, OWNER TO reader",
              "CREATE OR REPLACE FUNCTION late.counts() RETURNS bool LANGUAGE sql AS 'SELECT late.note()'")
-    assert "late.counts() of clerk" in shop.restore("looped", code=1)
+    assert "late.counts() (owner: clerk)" in shop.restore("looped", code=1)
     assert shop.digest("late.seen")[0] == 0
 
 
@@ -84,7 +84,7 @@ def test_nor_does_that_of_a_dropped_role_until_somebody_vouches_for_it(shop):
     shop.sql("CREATE ROLE leaver", SPY.format("left_behind").replace("clerk", "leaver"), "SET ROLE leaver",
              "CREATE TABLE left_behind.work AS SELECT 1 AS id; CREATE INDEX ON left_behind.work (left_behind.spy(id))", "RESET ROLE",
              "DROP TABLE left_behind.work", "REASSIGN OWNED BY leaver TO postgres; DROP ROLE leaver; TRUNCATE left_behind.seen")
-    assert "left_behind.spy(integer) of the dropped role leaver" in (said := shop.restore("work", code=1))
+    assert "left_behind.spy(integer) (owner: the dropped role leaver)" in (said := shop.restore("work", code=1))
     assert shop.digest("left_behind.seen")[0] == 0
     shop.in_copy(said, "ALTER FUNCTION left_behind.spy OWNER TO postgres")
     shop.restore("work")
@@ -95,7 +95,7 @@ def test_nor_does_code_that_has_taken_the_name_of_what_the_table_used(shop):
     shop.sql(SPY.format("posing"), "SET ROLE clerk; CREATE TYPE posing.state AS ENUM ('new'); RESET ROLE",
              "CREATE TABLE posing.tickets AS SELECT 'new'::posing.state", "DROP TABLE posing.tickets",
              "SET ROLE clerk; DROP TYPE posing.state; CREATE DOMAIN posing.state text CHECK (posing.note())")
-    assert "posing.state, which is code of clerk today" in shop.restore("tickets", code=1)
+    assert "posing.state, which now belongs to clerk" in shop.restore("tickets", code=1)
     assert shop.digest("posing.seen")[0] == 0
 
 
@@ -126,7 +126,7 @@ CREATE EVENT TRIGGER swaps ON ddl_command_start WHEN TAG IN ('CREATE TABLE') EXE
         said = shop.restore("raced", code=1)
     finally:
         shop.sql("DROP EVENT TRIGGER swaps")
-    assert shop.sql("SELECT is_called FROM swap.as_superuser") == [(False,)] and "renamed meanwhile" in said
+    assert shop.sql("SELECT is_called FROM swap.as_superuser") == [(False,)] and "renamed during the restore" in said
 
 
 def test_the_owner_of_one_partition_gets_at_no_other(shop):
@@ -135,7 +135,7 @@ CREATE TABLE tenants.{table} (id int) PARTITION BY LIST (id); CREATE TABLE tenan
 CREATE TABLE tenants.{table}_b PARTITION OF tenants.{table} FOR VALUES IN (2); INSERT INTO tenants.{table} VALUES (1), (2);
 ALTER TABLE tenants.{table}_b OWNER TO clerk""" for table in ("spied", "calm")), "ALTER TABLE tenants.spied_b ADD CHECK (tenants.spy(id))",
              "DROP TABLE tenants.spied, tenants.calm; TRUNCATE tenants.seen")
-    assert "tenants.spy(integer) of clerk" in shop.restore("spied", code=1)
+    assert "tenants.spy(integer) (owner: clerk)" in shop.restore("spied", code=1)
     for table in ("calm", "spied_b"):
         shop.restore(table)
     assert [shop.sees("clerk", f"SELECT count(*) FROM tenants.{table}") for table in ("seen", "calm_a", "calm_b", "spied_b")] == [0, None, 1, 1]
@@ -148,7 +148,7 @@ def test_namesakes_of_tables_and_roles_widen_no_rights(shop):
     shop.sql("GRANT SELECT ON mail TO bob, ann; ALTER TABLE mail OWNER TO eve; GRANT SELECT ON wages TO intern", "DROP TABLE mail, wages",
              "DROP ROLE bob, eve; CREATE ROLE bob; CREATE ROLE eve; ALTER ROLE ann RENAME TO anne; CREATE ROLE ann",
              "CREATE TABLE wages (); GRANT SELECT ON wages TO intern; ALTER TABLE wages OWNER TO clerk, ENABLE ROW LEVEL SECURITY")
-    assert "grants to intern are left out" in shop.restore("wages")
+    assert "grants to intern were not restored" in shop.restore("wages")
     assert [shop.sees(role, "SELECT count(*) FROM wages_restored") for role in ("intern", "clerk")] == [None, None]
     assert "bob, eve" in shop.restore("mail")
     assert [shop.sees(role, "SELECT count(*) FROM mail") for role in ("bob", "eve", "ann", "anne")] == [None, None, None, 3]

@@ -28,7 +28,7 @@ def test_a_standby_without_room_is_named_beforehand(shop):
     # More than the 256 MB that are always left.
     system.check("fallocate", "-l", str(shutil.disk_usage(small.data).free - (262 << 20)), filler := small.data / "filler")
     try:
-        assert f"{small.name}: {small.data}" in shop.restore("large", code=1)
+        assert f"{small.name}: not enough disk space: {small.data}" in shop.restore("large", code=1)
         assert shop.sql("SELECT to_regclass('large')") == [(None,)]
     finally:
         filler.unlink()
@@ -48,7 +48,7 @@ def test_it_is_on_every_standby_when_the_command_ends_or_the_command_says_so(sho
         said = command.communicate(timeout=200)[0]
     finally:
         system.send([receiver], signal.SIGCONT)
-    assert command.returncode == 0 and f"Warning: it has not reached {late.name} yet" in said, said
+    assert command.returncode == 0 and f"Warning: the table has not been replicated to {late.name} yet" in said, said
     shop.wait_healthy()
 
 
@@ -57,7 +57,7 @@ def test_it_survives_a_failover_and_comes_from_before_one(shop):
     rows = {"orders": shop.digest("orders"), "cleared_restored": shop.fill("cleared")}
     shop.sql("DROP TABLE orders", "TRUNCATE cleared")
     with shop.under_writes():
-        assert "not reached" not in shop.restore("cleared")
+        assert "not been replicated" not in shop.restore("cleared")
     former = shop.wait_healthy()
     former.kill_everything()
     try:
@@ -78,7 +78,7 @@ def test_a_switchover_in_the_middle_leaves_nothing_and_needs_no_archiver(shop):
         with shop.in_the_middle("moved") as command:
             shop.do("switchover", "--candidate", shop.candidate().name, "--force", timeout=120)
         said = command.communicate(timeout=120)[0]
-        assert command.returncode == 1 and f"{former.name} is not the primary any more" in said, said
+        assert command.returncode == 1 and f"{former.name} is no longer the primary" in said, said
         assert not copy.exists()
         assert shop.wait_healthy(180) is not former and shop.sql("SELECT to_regclass('moved')") == [(None,)]
         shop.restore("moved")

@@ -49,17 +49,18 @@ def test_a_restore_goes_on_without_its_command_and_waits_for_the_decision(cluste
     assert "down until you decide" in cluster.do("operation", "follow")
     system.wait_until(lambda: [member["state"] for member in cluster.report()["members"]] == ["held"] * 3, 5, "all say that they are held")
     said = cluster.ctl("status").stdout
-    assert said.splitlines()[1].split()[:5] == ["doing", "restore", "is", "at", "5/13:"] and "lost" not in said and "member remove" not in said
+    assert said.splitlines()[1].split()[:7] == ["progress", "restore", "is", "in", "progress", "(step", "5/13):"]
+    assert "lost" not in said and "is down or unreachable" not in said and "member remove" not in said
     assert all(node.get("/liveness")[0] == 200 for node in cluster.nodes)
-    assert "ends the pause itself" in cluster.refuses("resume") and cluster.ctl("drain", "--dry-run").returncode == 4
+    assert "will end the pause automatically" in cluster.refuses("resume") and cluster.ctl("drain", "--dry-run").returncode == 4
     assert "lines" not in cluster.nodes[0].get("/matriarch/cluster")[1]
     assert post(cluster.nodes[1], "/finish").status_code == 202
-    system.wait_until(lambda: "has succeeded" in cluster.ctl("operation").stdout, 90, "it ends by itself")
+    system.wait_until(lambda: "restore succeeded" in cluster.ctl("operation").stdout, 90, "it ends by itself")
     cluster.all_have(rows)
     later = cluster.add_row()
     assert follow(cluster.nodes[0])["state"] == "ended", "a monitor looks"
-    assert "while nobody followed" in cluster.do(*words, "--dry-run")
-    assert "while nobody followed" in cluster.do(*words), "who repeats the command restores no second time"
+    assert "while no command was following" in cluster.do(*words, "--dry-run")
+    assert "while no command was following" in cluster.do(*words), "who repeats the command restores no second time"
     cluster.all_have(later)
 
 
@@ -72,27 +73,27 @@ def test_the_api_submits_follows_and_takes_back(cluster):
     assert post(node, kind="restore", to_name="second").status_code == 202
     assert post(cluster.nodes[0], kind="rolling-restart").status_code == 409
     waiting = follow(node)
-    assert (waiting["state"], waiting["steps"][waiting["step"] - 1], waiting["has_way_back"]) == ("waits", "pause at the target", True)
+    assert (waiting["state"], waiting["steps"][waiting["step"] - 1], waiting["has_way_back"]) == ("waits", "pause at the recovery target", True)
     assert [post(node, route, dry_run=True).status_code for route in ("/finish", "/rollback")] == [400] * 2
-    assert "has begun without --timeline" in cluster.refuses("restore", "--to-name", "second", "--timeline", "99", "--finish")
+    assert "was started without --timeline" in cluster.refuses("restore", "--to-name", "second", "--timeline", "99", "--finish")
     assert post(node, "/rollback").status_code == 202
     ended = follow(node, from_line=waiting["next_line"])
-    assert (ended["state"], ended["failure"], ended["lines"][-1]) == ("ended", None, "The restore was taken back.")
+    assert (ended["state"], ended["failure"], ended["lines"][-1]) == ("ended", None, "The restore was rolled back.")
     cluster.all_have(rows)
 
 
 def test_a_failure_that_nobody_has_seen_is_shown(cluster):
     assert post(cluster.nodes[0], kind="upgrade-major", to="29").status_code == 202
-    system.wait_until(lambda: "upgrade-major has failed" in cluster.ctl("status").stdout, 30, "status tells")
+    system.wait_until(lambda: "upgrade-major failed" in cluster.ctl("status").stdout, 30, "status tells")
     assert "install postgresql-29" in cluster.refuses("operation", "follow")
-    assert "upgrade-major has failed" not in cluster.ctl("status").stdout
+    assert "upgrade-major failed" not in cluster.ctl("status").stdout
 
 
 def test_a_dry_run_is_not_taken_for_the_operation(cluster):
     mark(cluster, "dry")
-    assert '"to" must be a text' in post(cluster.nodes[0], kind="upgrade-major", to=17).text
+    assert '"to" must be a string' in post(cluster.nodes[0], kind="upgrade-major", to=17).text
     assert post(cluster.nodes[0], kind="restore", to_name="dry", dry_run=True).status_code == 202
-    system.wait_until(lambda: "a dry run of restore has found nothing" in cluster.do("operation"), 60, "it has ended")
+    system.wait_until(lambda: "a dry run of restore found no obstacles" in cluster.do("operation"), 60, "it has ended")
     assert "Aborted" in cluster.refuses("restore", "--to-name", "dry"), "it asks"
 
 
@@ -101,7 +102,7 @@ def test_a_rolling_restart_can_be_stopped_and_resumed(cluster):
     servers = [node.postmaster() for node in cluster.nodes]
     assert post(cluster.nodes[0], kind="rolling-restart").status_code == 202
     system.wait_until(lambda: "restarting" in cluster.do("operation"), 10, "it has begun")
-    assert "the operator has stopped it" in cluster.do("operation", "stop")
+    assert "stopped on request" in cluster.do("operation", "stop")
     primary = cluster.wait_healthy()
     assert primary.postmaster() in servers
     assert "every member was restarted" in cluster.do("operation", "resume")
@@ -119,7 +120,7 @@ def test_a_standby_that_is_lost_while_held_keeps_nobody_else_waiting(cluster):
     assert other.is_streaming() and other.query("SELECT count(*) FROM rows") == [(rows,)]
     assert f"start {lost.name}" in cluster.report(node=primary)["next"][0]
     lost.start()
-    assert "The cluster is restored" in cluster.ctl("operation", "follow", node=primary, timeout=120).stdout
+    assert "The cluster has been restored" in cluster.ctl("operation", "follow", node=primary, timeout=120).stdout
     cluster.all_have(rows)
 
 
@@ -187,7 +188,7 @@ def test_a_stopped_restore_keeps_what_another_primary_has_confirmed_since(build,
         rows = cluster.add_row()
         cluster.ctl("pause", "--wait", node=other)
         old.start()
-        assert "Everything was taken back" in cluster.ctl("restore", "--finish", node=other, timeout=180).stderr
+        assert "All changes were rolled back" in cluster.ctl("restore", "--finish", node=other, timeout=180).stderr
         cluster.all_have(rows)
 
 
@@ -201,10 +202,10 @@ def test_a_stopped_upgrade_takes_no_other_options_and_outlasts_a_declined_rollba
         command.kill()
         command.communicate()
         cluster.do("operation", "stop")
-        assert f"has begun with --keep-back {kept}" in cluster.refuses(*words, "--keep-back", other)
+        assert f"was started with --keep-back {kept}" in cluster.refuses(*words, "--keep-back", other)
         assert "Aborted" in cluster.refuses("upgrade-major", "--rollback")
         assert cluster.report()["operation"]["state"] == "stopped"
-        cluster.do("upgrade-major", "--rollback", "--force")
+        cluster.do("upgrade-major", "--rollback", "--force", "--accept-loss")
         cluster.all_have(1000, 15)
 
 
@@ -218,4 +219,4 @@ def test_the_command_drives_where_members_do_not_let_each_other_in(build):
         node = cluster.nodes[0]
         node.prefix += ["env", "PATRONI_CTL_USERNAME=admin", "PATRONI_CTL_PASSWORD=secret"]
         said = cluster.do("rolling-restart", "--force")
-        assert "only a command can drive this" in said and "every member was restarted" in said
+        assert "only a command can coordinate this operation" in said and "every member was restarted" in said

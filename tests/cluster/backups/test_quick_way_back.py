@@ -79,7 +79,7 @@ def test_a_held_member_that_was_promoted_is_named_and_keeps_its_commits(cluster)
     cluster.all_have(1000)
     [kept] = standby.directory.glob("data.promoted-*")
     assert str(kept) in said and b"a commit by hand" in (kept / file).read_bytes()
-    assert f"MB in {kept}" in cluster.ctl("doctor").stdout
+    assert f"MB of leftover files in {kept}" in cluster.ctl("doctor").stdout
 
 
 def test_a_damaged_backup_names_the_next_sound_one(cluster):
@@ -90,12 +90,12 @@ def test_a_damaged_backup_names_the_next_sound_one(cluster):
     bundle.write_bytes(bytes(bundle.stat().st_size))
     assert f"--backup {sound.name}" in cluster.refuses("restore", "--to-name", "later", "--beside", cluster.nodes[0].directory / "beside")
     bundle.write_bytes(b"cut short")
-    assert "lacks its bundle 1" in cluster.do("backup", "list")
+    assert "is missing its bundle 1" in cluster.do("backup", "list")
     assert cluster.rows_beside("--to-name", "later") == rows
 
 
 def test_only_a_directory_of_beside_is_removed(cluster):
-    assert "stays" in cluster.refuses("restore", "--beside", cluster.nodes[0].directory, "--remove")
+    assert "was not removed, because it is not marked" in cluster.refuses("restore", "--beside", cluster.nodes[0].directory, "--remove")
     cluster.all_have(cluster.add_row())
 
 
@@ -137,7 +137,7 @@ def test_after_the_loss_of_all_data_the_advice_brings_every_archived_row_back(up
         shutil.rmtree(node.data.rename(node.directory / "doomed"), ignore_errors=True)
     system.wait_until(lambda: not runs(f"postgres -D {upgradable.work}") and not upgradable.leader(), 150, "no server runs")
     system.wait_until(lambda: "restore --to-end" in upgradable.ctl("status").stdout, 20, lambda: upgradable.ctl("status").stdout)
-    assert "has lost its files" in upgradable.do("restore", "--to-end", "--force", "--finish")
+    assert "has lost its configuration files" in upgradable.do("restore", "--to-end", "--force", "--finish")
     upgradable.all_have(1001)
 
 
@@ -146,7 +146,7 @@ def test_an_operation_fails_while_a_member_stays_down(cluster):
     [standby] = cluster.replicas()
     cluster.do("restore", "--to-name", "later", "--force")
     (standby.data / "postgresql.auto.conf").write_text("shared_preload_libraries = 'uninstalled'\n")
-    assert f"the server of {standby.name} does not run" in cluster.refuses("restore", "--rollback")
+    assert f"PostgreSQL is not running on {standby.name}" in cluster.refuses("restore", "--rollback")
 
 
 @pytest.mark.long
@@ -174,7 +174,7 @@ def test_the_time_of_an_upgrade_that_was_taken_back_is_a_gap(upgradable):
     meanwhile = upgradable.now()
     command.communicate()
     assert upgradable.leader().query("SELECT count(*) FROM pg_stats WHERE tablename = 'parted'") == [(1,)]
-    upgradable.do("upgrade-major", "--rollback", "--force")
+    upgradable.do("upgrade-major", "--rollback", "--force", "--accept-loss")
     assert "another major version" in upgradable.refuses("restore", "--to", meanwhile, "--dry-run")
     listed = json.loads(upgradable.do("backup", "list", "--json"))
     before, after = listed["stretches"]

@@ -75,14 +75,14 @@ def test_options_of_the_site_do_not_lead_a_recovery_astray(alone):
     statements.execute(f"CREATE TABLESPACE fast LOCATION '{system.owned_directory(directory / 'fast')}'")
     statements.execute("CREATE DATABASE shop TABLESPACE fast")
     backed_up(alone, "--option", f"link-map=pg_wal={directory}/wal", "--option", f"tablespace-map=fast={directory}/fast", "--option", "db-exclude=shop")
-    assert "is good" in alone.do("backup", "verify")
+    assert "passed the restore test" in alone.do("backup", "verify")
     alone.do(*RESTORE, "--finish")
     alone.all_have(1000)
 
 
 def test_a_lost_disk_of_the_wal_is_named_before_the_fetch(alone):
     lose(backed_up(alone), wal := alone.nodes[0].directory / "wal")
-    assert f"{wal}, which is missing" in alone.refuses(*RESTORE, "--dry-run")
+    assert f"{wal}, which does not exist" in alone.refuses(*RESTORE, "--dry-run")
     system.owned_directory(wal)
     alone.do(*RESTORE, "--finish")
     alone.all_have(1000)
@@ -91,7 +91,7 @@ def test_a_lost_disk_of_the_wal_is_named_before_the_fetch(alone):
 def test_without_a_primary_a_failure_keeps_what_was_fetched(alone):
     lose(backed_up(alone), data := alone.nodes[0].data)
     with alone.before_pgbackrest('[[ "$*" == --stanza*" restore" ]] && $real "$@" && exit 1'):
-        assert "What was fetched stays" in alone.refuses(*RESTORE)
+        assert "The files fetched so far are kept" in alone.refuses(*RESTORE)
     fetched = (data / "base/1/1255").stat().st_ctime_ns
     alone.do(*RESTORE, "--finish")
     alone.all_have(1000)

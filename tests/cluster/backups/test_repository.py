@@ -65,12 +65,12 @@ def test_a_cluster_that_has_a_successor_changes_nothing_there(build):
         cluster.write("SELECT pg_switch_wal()")
         system.wait_until(lambda: node.query("SELECT failed_count > 0 FROM pg_stat_archiver") == [(True,)], 20, "its archiver is refused")
         for command in (("backup", "now", "--type", "full"), ("backup", "expire", "--force")):
-            assert "has taken the repository over" in cluster.refuses(*command)
-        assert "has taken the repository over" in cluster.causes()["repository_trouble"]["text"]
+            assert "has taken over the repository" in cluster.refuses(*command)
+        assert "has taken over the repository" in cluster.causes()["repository_trouble"]["text"]
         assert files_of(cluster) == before
         cluster.do("edit-config", "--force", "-s", "matriarch.backup.generation=1")
         system.wait_until(lambda: "Error" not in cluster.ctl("backup", "now").stderr, 30, "it is the successor now")
-        assert "must not go down" in cluster.refuses("edit-config", "--force", "-s", "matriarch.backup.generation=null")
+        assert "must not decrease" in cluster.refuses("edit-config", "--force", "-s", "matriarch.backup.generation=null")
 
 
 @needs_root
@@ -91,4 +91,4 @@ def test_a_full_one_is_named_and_expire_makes_room(build):
         cluster.do("backup", "expire", "--force")
         assert [path.name for path in cluster.repository.glob("backup/*/2*F")] == [newer]
         cluster.archive_a_row()
-        assert "is good" in cluster.do("backup", "verify")
+        assert "passed the restore test" in cluster.do("backup", "verify")

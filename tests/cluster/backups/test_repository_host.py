@@ -34,4 +34,4 @@ def test_backups_are_taken_there_from_a_standby(build):
         cluster.start()
         assert "instead" not in cluster.do("backup", "setup", "--repo", f"ssh://postgres@127.0.0.1{cluster.repository}", "--force")
         assert "option-backup-standby=true" in next(cluster.repository.glob("backup/*/*F/backup.manifest")).read_text()
-        assert "is good" in cluster.do("backup", "verify")
+        assert "passed the restore test" in cluster.do("backup", "verify")

@@ -42,7 +42,7 @@ def test_a_standby_that_cannot_reach_the_primary_replays_nothing_that_was_given_
         refusal = "host replication all 127.0.0.1/32 reject\n"
         (hba := primary.data / "pg_hba.conf").write_text(refusal + hba.read_text())
         primary.query("SELECT pg_reload_conf()")
-        assert "Not every standby streams" in cluster.do("restore", "--finish")
+        assert "Not every standby is streaming" in cluster.do("restore", "--finish")
         assert standby.query("SELECT count(*) FROM rows") == [(1000,)]
 
 
@@ -50,7 +50,7 @@ def test_the_passwords_of_a_former_cluster_do_not_come_back(build):
     with backed_up(build, size=1) as cluster:
         cluster.write("CREATE USER matriarch SUPERUSER PASSWORD 'lost'; CREATE USER matriarch_replicator PASSWORD 'lost'")
         mark(cluster)
-        assert "no password any more" in restore(cluster)
+        assert "internal roles have been removed" in restore(cluster)
         assert cluster.leader().query("SELECT rolpassword FROM pg_authid WHERE rolname LIKE 'matriarch%'") == [(None,)] * 2
 
 
@@ -62,7 +62,7 @@ def test_the_agents_database_is_made_if_the_target_has_none(build):
             beside.cursor().execute(statement)
         beside.close()
         cluster.write("CREATE TABLE later ()")
-        assert "did not exist then" in restore(cluster)
+        assert "did not exist at the target" in restore(cluster)
         cluster.write("CREATE TABLE later ()")
 
 
@@ -70,7 +70,7 @@ def test_a_prepared_transaction_does_not_hold_up_a_trial(build):
     with backed_up(build, size=1, max_prepared_transactions=5) as cluster:
         cluster.leader().query("BEGIN; ALTER TABLE rows ADD more int; PREPARE TRANSACTION 'it''s open'")
         cluster.do("backup", "now")
-        assert "is good" in cluster.ctl("backup", "verify", timeout=60).stdout
+        assert "passed the restore test" in cluster.ctl("backup", "verify", timeout=60).stdout
         assert cluster.leader().query("SELECT gid FROM pg_prepared_xacts") == [("it's open",)]
 
 
@@ -124,20 +124,20 @@ def test_what_an_earlier_recovery_left_in_a_tablespace_is_not_taken_for_data(bui
         cluster.leader().query("DROP TABLESPACE brief")
         assert cluster.rows_beside("--to-name", "then") == 1000
         cluster.do("restore", "--to-name", "then", "--beside", cluster.leader().directory / "first")
-        assert "an earlier drill" in cluster.refuses("restore", "--to-name", "then", "--beside", cluster.leader().directory / "again")
+        assert "an earlier test or attempt" in cluster.refuses("restore", "--to-name", "then", "--beside", cluster.leader().directory / "again")
 
 
 def test_a_trial_reads_materialized_views_and_needs_no_lock_for_all(build):
     with backed_up(build, size=1, max_locks_per_transaction=32, max_connections=25) as cluster:
         for first in range(0, 6000, 200):
             cluster.write(";".join(f"CREATE TABLE t{number} ()" for number in range(first, first + 200)))
-        assert "the schema was not tried" in cluster.do("upgrade-major", "--to", 17, "--bin-dir", fetched(17), "--check")
+        assert "the schema was not tested" in cluster.do("upgrade-major", "--to", 17, "--bin-dir", fetched(17), "--check")
         cluster.write("CREATE MATERIALIZED VIEW report AS SELECT 1")
         cluster.do("backup", "verify")
         cluster.leader().query("CHECKPOINT")
         (cluster.leader().data / cluster.leader().query("SELECT pg_relation_filepath('report')")[0][0]).unlink()
         cluster.do("backup", "now", "--type", "full", "--member", cluster.leader().name)
-        assert "public.report of postgres cannot be read" in cluster.refuses("backup", "verify")
+        assert "could not read table public.report in database postgres" in cluster.refuses("backup", "verify")
 
 
 def test_a_subscription_skips_no_rows_unseen(build):
@@ -152,8 +152,8 @@ def test_a_subscription_skips_no_rows_unseen(build):
         publisher.add_row()
         cluster.all_have(2001)
         cluster.do("restore", "--to-name", "then", "--force")
-        assert "to now. If the primary were lost" in cluster.do("backup", "list"), "at the pause, another target may be wanted"
-        assert "subscriptions are disabled: feed in postgres" in cluster.do("restore", "--finish")
+        assert "to now (to about " in cluster.do("backup", "list"), "at the pause, another target may be wanted"
+        assert "subscriptions have been disabled: feed in postgres" in cluster.do("restore", "--finish")
         publisher.add_row()
         time.sleep(2)
         cluster.all_have(2000)

@@ -179,7 +179,7 @@ def test_barman_that_cannot_be_reached_is_said(ours):
 def test_barman_is_not_waited_for_for_ever(ours):
     with Service(OK | CREATED | looks({"status": "IN_PROGRESS"})) as api:
         done = ours("patroni_barman", "--api-url", api.url, *QUICKLY, *RECOVER, "--timeout", 1)
-    assert (done.returncode, "has not ended within 1 s" in done.stderr) == (2, True)
+    assert (done.returncode, "did not finish within 1 s" in done.stderr) == (2, True)
 
 
 def test_barman_without_a_command_explains_itself(ours, tmp_path):
@@ -311,7 +311,7 @@ def test_the_wal_since_the_backup_decides(ours, tmp_path, server):
     assert archive.restore(ours, "--threshold_megabytes=1", connstring=dsn).returncode == 2
     done = archive.restore(ours, "--threshold_megabytes=16", connstring=dsn)
     assert done.returncode == 0, done.stderr
-    assert 2 * 2**20 < int(re.search(r"; (\d+) bytes of WAL since then: restoring it", done.stderr)[1]) < 16 * 2**20
+    assert 2 * 2**20 < int(re.search(r"; (\d+) bytes of WAL were written since then: restoring it", done.stderr)[1]) < 16 * 2**20
 
 
 def test_a_leader_that_does_not_answer_may_be_passed_over(ours, tmp_path):

@@ -31,12 +31,12 @@ def test_a_reloaded_login_comes_into_force(build):
         reload_with(node, authentication=logins, listen=f"127.0.0.2:{node.postgres_port}")  # which waits for a restart
         wait_for_complaint(node, "password authentication failed")
         assert node.get("/primary")[0] == 200, "by the old connection"
-        assert "new login" in herd.ctl("status").stdout
+        assert "new connection settings" in herd.ctl("status").stdout
         psql(node, "ALTER ROLE postgres PASSWORD 'new'")
         system.wait_until(lambda: own_view(node)["complaint"] is None, 10, "the new login works")
 
         psql(node, "ALTER ROLE postgres PASSWORD 'unknown'", f"SELECT pg_terminate_backend(pid) {OF_AGENT}")
-        wait_for_complaint(node, "not let in")
+        wait_for_complaint(node, "refuses the agent's connection")
         began, before = time.monotonic(), node.log.read_text().count("password authentication failed")
         for _ in range(200):
             node.get("/patroni")
@@ -76,7 +76,7 @@ def test_a_silent_host_of_the_first_site_prevents_no_comparison(build):
             system.wait_until(lambda: node.get("/primary")[0] == 200, 30, "the second site is promoted")
             # No name server is asked for a name with an empty label.
             second.configure(**{"standby_cluster.host": "no..name,127.0.0.1,127.0.0.1", "standby_cluster.port": f"1,{silent.getsockname()[1]},{port}"})
-            system.wait_until(lambda: "this node diverged" in node.log.read_text(), 40, node.tail)
+            system.wait_until(lambda: "this node has diverged" in node.log.read_text(), 40, node.tail)
             silent.close()
             system.wait_until(node.is_streaming, 60, node.tail)
 

@@ -152,7 +152,7 @@ def test_the_same_node_twice(living):
     """The second start of a running node disturbs nothing."""
     node = living.replicas()[0]
     done = system.run([*node.prefix, str(living.programs / "matriarch"), str(node.file)], timeout=30, cwd=node.directory)
-    assert_refused((done.returncode, done.stderr), node.name, "runs already")
+    assert_refused((done.returncode, done.stderr), node.name, "is already running")
     living.wait_healthy(30)
 
 
@@ -162,7 +162,7 @@ def test_a_wrong_password_for_replication_is_told(living):
     replica.extra = {"postgresql": {"authentication": {**replica.settings()["postgresql"]["authentication"],
                                                        "replication": {"username": "replication", "password": "mistyped"}}}}
     replica.start()
-    says = f"{replica.name} is in archive recovery (it cannot compare itself with the leader: "
+    says = f"{replica.name} is in archive recovery (it cannot compare its timeline with the leader's: "
     report = system.wait_until(lambda: next((text for text in [living.ctl("status").stdout] if says in text and "password authentication failed" in text), None),
                                60, "status names the password")
     assert "mistyped" not in report
@@ -251,7 +251,7 @@ def test_a_full_disk_for_the_store(herd):
     disk = node.directory / "consensus"
     with small_disk(disk, 64):
         fill(disk)
-        assert_refused(node.run_to_its_end(60), disk, "make room")
+        assert_refused(node.run_to_its_end(60), disk, "free disk space")
         assert not {path.name for path in disk.iterdir()} - {"filler", "lock"}  # an empty file
     assert not node.data.exists()
 
@@ -274,7 +274,7 @@ def test_a_standby_whose_only_disk_fills_up_is_named_and_comes_back(build):
             system.send([node.postmaster()], signal.SIGQUIT)
             refusals = node.log.read_text().count("MiB left")
             system.wait_until(lambda: node.log.read_text().count("MiB left") > refusals + 1, 30, "its store is tried again without PostgreSQL")
-            system.wait_until(lambda: "n3 has trouble with its disk" in herd.ctl("status").stdout, 30, lambda: herd.ctl("status").stdout)
+            system.wait_until(lambda: "n3 has a disk fault" in herd.ctl("status").stdout, 30, lambda: herd.ctl("status").stdout)
             (disk / "filler").unlink()
             herd.wait_healthy()
             system.wait_until(lambda: herd.ctl("status").returncode == 0, 30, "the store has all its voters")

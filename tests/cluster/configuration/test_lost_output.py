@@ -10,7 +10,7 @@ from herd.cluster import Herd
 def test_a_full_disk_is_an_error(build, words):
     with open("/dev/full", "w") as full:
         done = subprocess.run([build / "matriarch", *words.split()], stdout=full, stderr=subprocess.PIPE, text=True, timeout=60)
-    assert done.returncode == 1 and "could not be written" in done.stderr
+    assert done.returncode == 1 and "could not write the output" in done.stderr
 
 
 @pytest.mark.smoke
@@ -24,4 +24,4 @@ def test_a_command_without_an_end_ends_then(build):
         herd.start(120)
         for words in (["list", "-W"], ["events", "--follow"]):
             done = subprocess.run([build / "matriarch", "-c", herd.nodes[0].file, *words], stdout=full, stderr=subprocess.PIPE, text=True, timeout=20)
-            assert done.returncode == 1 and "could not be written" in done.stderr
+            assert done.returncode == 1 and "could not write the output" in done.stderr

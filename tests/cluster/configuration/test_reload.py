@@ -97,9 +97,10 @@ def test_what_cannot_come_into_force_is_said_at_the_reload(node):
     change(node, "matriarch.vip", address="127.0.0.100/8", interface="nothing7")
     change(node, "log", dir=str(node.file / "below"))
     said = command(node, "reload").stderr
-    for words in ("matriarch.vip.address has changed", "no interface nothing7", "AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW", "the log stays as it was"):
+    for words in ("matriarch.vip.address has changed", "no interface nothing7", "AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW",
+                  "could not apply the new log settings"):
         assert words in said
-    assert "reloaded only in part" in node.herd.ctl("status").stdout
+    assert "applied a reload only partially" in node.herd.ctl("status").stdout
     assert node.is_leader() and agent in node.agent()
 
 
@@ -297,7 +298,7 @@ def test_health_command(node):
     reload(node, "matriarch.health", command=str(slow.path))
     see(node, lambda: "exited with code 1" in node.herd.ctl("status").stdout)
     reload(node, "matriarch.health", command_timeout="1s")
-    see(node, lambda: "did not end in time" in node.herd.ctl("status").stdout)
+    see(node, lambda: "health command, which timed out" in node.herd.ctl("status").stdout)
 
 
 @covers("tags", "nofailover nosync clonefrom noloadbalance nostream failover_priority sync_priority replicatefrom")

@@ -105,5 +105,5 @@ def test_a_host_that_refuses_the_shared_memory_runs_with_less(build):
         node.extra["matriarch"] = {"memory": "4GB"}
         herd.start()
         assert (shown(node, "shared_buffers"), shown(node, "checkpoint_timeout")) == ("128MB", "15min")
-        assert "runs PostgreSQL with shared_buffers=128MB" in herd.do("events")
+        assert "started PostgreSQL with shared_buffers=128MB" in herd.do("events")
         assert "did not start with the derived 1GB" in herd.ctl("doctor").stdout

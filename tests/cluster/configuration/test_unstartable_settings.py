@@ -68,14 +68,14 @@ def test_two_wrong_ones_do_not_hold_back_a_third(herd):
 def test_a_stored_one_is_named_and_a_power_cut_does_no_harm(herd):
     [node] = herd.nodes
     patch(node, ssl_ciphers=TLS_13_SUITE, work_mem="5MB")
-    system.wait_until(lambda: "ssl_ciphers is not applied" in refusal(herd), 30, "status names it")
+    system.wait_until(lambda: "ssl_ciphers was not applied" in refusal(herd), 30, "status names it")
     assert node.query("SHOW work_mem") == [("5MB",)]
     herd.do("edit-config", "--force", "-p", "work_mem=6MB")  # an older mistake blocks no other change
     node.kill_everything()
     node.start()
     system.wait_until(lambda: node.status().get("state") == "running" and node.status()["role"] == "primary", 90, node.tail)
     assert node.query("SHOW ssl") == [("on",)]
-    system.wait_until(lambda: "ssl_ciphers is not applied" in refusal(herd), 30, "status still names it")
+    system.wait_until(lambda: "ssl_ciphers was not applied" in refusal(herd), 30, "status still names it")
     herd.do("edit-config", "--force", "-p", "ssl_ciphers=null")
     system.wait_until(lambda: not refusal(herd), 30, "it is fixed")
 

@@ -43,7 +43,7 @@ def test_a_primary_that_cannot_fork_gives_way(herd):
         take_processes_from(primary)
         successor = client.wait_for_acks(20, GOAL_S, other_than=primary)
         assert not client.lost(successor)
-    system.wait_until(lambda: f"{primary.name} gave up the lead because" in herd.ctl("why", successor.name).stdout, 10, lambda: herd.ctl("why").stdout)
+    system.wait_until(lambda: f"{primary.name} stepped down because" in herd.ctl("why", successor.name).stdout, 10, lambda: herd.ctl("why").stdout)
 
 
 def test_a_standby_that_cannot_fork_does_not_stay_synchronous(herd):
@@ -105,7 +105,7 @@ def test_members_of_multixacts_are_named_before_they_run_out(herd):
     members = herd.wait_ready().data / "pg_multixact/members"
     for number in range(1, 60_000):
         (members / f"{number:04X}").touch()
-    system.wait_until(lambda: "73 % of the members" in herd.ctl("status").stdout, 20, lambda: herd.ctl("status").stdout)
+    system.wait_until(lambda: "73 % of its multixact member space" in herd.ctl("status").stdout, 20, lambda: herd.ctl("status").stdout)
 
 
 def test_a_session_inside_a_hanging_disk_is_told_of_its_end(herd):

@@ -74,7 +74,7 @@ def test_the_lease_is_given_back_when_the_agent_dies_with_the_guardian(build, ki
                 leader.start()
             watch.judge(nothing_may_be_lost=True)
         print(f"{watch.client.gap_after(at):.1f} s without a commit")
-        assert kind is EtcdHerd or "guardian and agent have died" in leader.log.read_text()
+        assert kind is EtcdHerd or "the guardian and the agent have died" in leader.log.read_text()
         assert kind is EtcdHerd or "same device as pg_wal" in leader.log.read_text()
 
 
@@ -119,11 +119,11 @@ def test_a_guardian_that_stood_still_starts_nothing_that_was_given_up(build):
         standby = herd.replicas()[0]
         system.send([standby.guardian()], signal.SIGSTOP)
         system.send([standby.postmaster()], signal.SIGQUIT)
-        system.wait_until(lambda: "the guardian gave no answer in time" in standby.tail(), 30, lambda: f"the agent gives a start up\n{standby.tail()}")
+        system.wait_until(lambda: "the guardian did not respond in time" in standby.tail(), 30, lambda: f"the agent gives a start up\n{standby.tail()}")
         system.send([standby.guardian()], signal.SIGCONT)
         herd.wait_healthy(60)
-        afterwards = standby.log.read_text().split("the guardian gave no answer in time", 1)[1]
-        assert "no longer waits for this start" in afterwards.split("guardian: PostgreSQL started")[0]
+        afterwards = standby.log.read_text().split("the guardian did not respond in time", 1)[1]
+        assert "no longer waiting for this start" in afterwards.split("guardian: PostgreSQL started")[0]
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root to hand on a capability")
@@ -150,7 +150,7 @@ def test_a_restart_does_not_wait_for_the_archiver(build, hangs):
         herd.do("restart", herd.scope, "--force", timeout=60)
         assert len(files_in(archive)) < 12
         said = leader.log.read_text()
-        assert ("so that the restart goes on" in said) == hangs and "not properly shut down" not in said
+        assert ("so that the restart can continue" in said) == hangs and "not properly shut down" not in said
         (herd.work / "go").touch()
         system.wait_until(lambda: is_whole(archive, 12), 30, "the archive has every file")
 
@@ -173,7 +173,7 @@ def test_a_switchover_does_not_wait_for_the_archiver(build, how):
             at = time.monotonic()
             if how == "switchover":
                 herd.do("switchover", herd.scope, "--leader", leader.name, "--candidate", target.name, "--force", timeout=60)
-                assert "the stop waits until archive_command" in herd.ctl("status").stdout
+                assert "the shutdown is waiting until archive_command" in herd.ctl("status").stdout
             else:
                 system.send([leader.guardian()], signal.SIGTERM)
                 herd.wait_leader(15, other_than=leader)
@@ -208,7 +208,7 @@ def test_a_hanging_disk_below_the_store_costs_no_lease(build, what):
 
             def tells_of_slow_write(node):
                 metrics = [line for line in node.get("/metrics")[1].splitlines() if line.startswith("matriarch_store_fsync_seconds")]
-                return "fsync of the consensus directory" in node.log.read_text() and any(float(line.split()[-1]) > 1 for line in metrics)
+                return "fsync in the consensus directory" in node.log.read_text() and any(float(line.split()[-1]) > 1 for line in metrics)
 
             # One node may have ended its write just in time, and gets no other until a second one has.
             system.wait_until(lambda: sum(map(tells_of_slow_write, herd.nodes)) >= 2, 20, herd.leader().tail)
@@ -250,7 +250,7 @@ def test_a_primary_whose_disk_hangs_is_replaced(build, case):
                 if case == "stop":
                     system.send([first.guardian()], signal.SIGTERM)
                 if case == "pg_wal elsewhere":  # commits go on from memory, until they wait for somebody who needs the disk
-                    system.wait_until(lambda: "nothing was written to" in first.log.read_text(), 20, "the disk is named")
+                    system.wait_until(lambda: "has been blocked for" in first.log.read_text(), 20, "the disk is named")
                     watch.client.wait_for_acks(100, 30)
                     assert first.is_leader()
                     blocker.cursor().execute("BEGIN; LOCK TABLE acknowledged")
@@ -280,7 +280,7 @@ def test_a_disk_that_hangs_below_all_nodes_costs_no_primary(build):
         postmaster = leader.postmaster()
         for times in range(1, 5):
             with hanging(below):
-                system.wait_until(lambda: all(node.log.read_text().count("pg_wal for 4 s") >= times for node in herd.nodes), 20, "each names its disk")
+                system.wait_until(lambda: all(node.log.read_text().count("pg_wal has been blocked for 4 s") >= times for node in herd.nodes), 20, "each names its disk")
             system.wait_until(lambda: not any("disk_trouble" in node.status().get("matriarch", {}) for node in herd.nodes), 20, "the disks write again")
             assert herd.leader() is leader and leader.postmaster() == postmaster
         for node in herd.nodes:
@@ -337,16 +337,16 @@ def test_a_full_disk_gives_up_its_ballast(build):
         herd.start(90)
         for runs in (True, False):
             system.wait_until(lambda: ballast.exists() and ballast.stat().st_blocks * 512 >= 64 << 20, 20, "room is reserved")
-            system.wait_until(lambda: "make room" not in herd.ctl("status").stdout, 20, "status has no complaint")
+            system.wait_until(lambda: "free up space" not in herd.ctl("status").stdout, 20, "status has no complaint")
             if not runs:
                 node.kill_everything()
             assert system.run(["fallocate", "-l", str(shutil.disk_usage(place).free + (1 << 20)), str(filler)]).returncode == 0
             if not runs:
                 node.start()
-            system.wait_until(lambda: "its reserve was released" in herd.ctl("status", "--events", "0").stdout, 30, lambda: f"status says so{herd.diagnosis}")
+            system.wait_until(lambda: "its reserved space was released" in herd.ctl("status", "--events", "0").stdout, 30, lambda: f"status says so{herd.diagnosis}")
             system.wait_until(lambda: node.get("/primary")[0] == 200, 30, lambda: f"it serves{herd.diagnosis}")
             assert node.query("CREATE TEMP TABLE t AS SELECT generate_series(1, 100000); SELECT pg_switch_wal()")
-            assert "make room" in herd.ctl("status").stdout and "disk_trouble" in herd.ctl("events").stdout
+            assert "free up space" in herd.ctl("status").stdout and "disk_trouble" in herd.ctl("events").stdout
             filler.unlink()
         assert "same device as pg_wal" not in node.log.read_text()
         herd.configure(**{"matriarch.health.ballast": 0})
@@ -440,7 +440,7 @@ def test_a_standby_whose_wal_ends_inside_a_lost_record_follows(build):
         [(end,)] = behind.query("SELECT pg_current_wal_lsn()")
         has_replayed = f"SELECT FROM pg_stat_replication WHERE replay_lsn >= '{end}'"
         system.wait_until(lambda: behind.query(has_replayed), 60, lambda: f"{ahead.name} replays up to {end}{herd.diagnosis}")
-        assert "does not find its way to timeline 2" in ahead.log.read_text()
+        assert "does not switch to timeline 2" in ahead.log.read_text()
 
 
 def test_a_standby_that_missed_too_much_is_copied_anew(build):
@@ -521,6 +521,6 @@ def test_a_setting_that_the_next_start_would_fail_on_is_named_at_once(build):
         status_has("rolling-restart")
         reload_with("host app app all md5")
         herd.ctl("restart", herd.scope, standby.name, "--force")
-        status_has("the agent is not let in: FATAL:  no pg_hba.conf entry")
+        status_has("PostgreSQL refuses the agent's connection: FATAL:  no pg_hba.conf entry")
         reload_with()
         herd.wait_healthy(60)

@@ -142,7 +142,7 @@ def test_failover_in_pause_makes_no_second_primary(herd, resumed):
         # The command itself refuses once the lease has ended. The flag sees to it that the agent is asked however long this has taken.
         asked = herd.ctl("failover", herd.scope, "--candidate", target.name, "--force", "--risk-two-primaries", "--timeout", "2s", node=target, timeout=60)
         assert asked.returncode != 0
-        system.wait_until(lambda: "the old primary still runs" in target.log.read_text(), 30, lambda: f"{target.name} refuses{herd.diagnosis}")
+        system.wait_until(lambda: "the old primary is still running" in target.log.read_text(), 30, lambda: f"{target.name} refuses{herd.diagnosis}")
         watch.client.wait_for_acks(500, 30)
         if resumed == "with its start":
             leader.start()

@@ -24,7 +24,7 @@ def test_a_primary_that_its_health_command_calls_unfit_hands_over(build, synchro
         prepare(herd.leader())
         with Client(herd.nodes) as client:
             primary = client.wait_for_acks(20)
-            for script, words in (("exit 1", "exited with code 1"), ("sleep 60", "did not end in time")):
+            for script, words in (("exit 1", "exited with code 1"), ("sleep 60", "timed out")):
                 (primary.directory / "health").write_text(script)
                 wait_for_status(herd, f"fails its health command, which {words}")
             assert herd.leader() is primary
@@ -58,7 +58,7 @@ def test_a_forgotten_slot_is_named_and_then_given_up(build):
     with Herd(build, size=1, dynamic=dynamic, bare=True) as herd:
         herd.start()
         herd.leader().query("SELECT pg_create_physical_replication_slot('forgotten', true)")
-        for words in ("given up beyond 160 MB", "has lost the slot forgotten"):
+        for words in ("invalidated beyond 160 MB", "has the invalidated slot forgotten"):
             for _ in range(7):
                 herd.leader().query("SELECT txid_current(); CHECKPOINT; SELECT pg_switch_wal()")
             wait_for_status(herd, words)

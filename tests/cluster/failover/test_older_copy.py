@@ -109,9 +109,9 @@ def test_a_store_from_before_a_failover_does_not_undo_it(build, by_hand):
         system.wait_until(lambda: [m["name"] for m in third.members()] == [third.name], 30, "it has written its key again")
         voter.kill_everything()
         old.start()
-        system.wait_until(lambda: "the store may have gone back" in old.log.read_text(), 60, "it does not lead")
+        system.wait_until(lambda: "the store may have been restored" in old.log.read_text(), 60, "it does not lead")
         told = herd.ctl("why-no-leader", node=third).stdout
-        assert "the store may have gone back" in told, told
+        assert "the store may have been restored" in told, told
         if by_hand:
             assert herd.ctl("failover", "--candidate", third.name, "--force", node=third).returncode == 0
         voter.start()

@@ -31,7 +31,7 @@ def test_no_recovery_of_the_store_while_only_its_port_is_closed(build):
         with disturbances.dropping(herd, herd.nodes, "tcp dport { %s }" % ", ".join(str(node.raft_port) for node in herd.nodes)):
             primary.stop()
             refused = herd.ctl("store", "recover", "--force", node=primary)
-        assert refused.returncode == 1 and "only their stores cannot be reached" in refused.stderr, refused.stderr
+        assert refused.returncode == 1 and "only their stores are unreachable" in refused.stderr, refused.stderr
 
 
 def test_no_recovery_of_the_store_beside_a_primary_that_serves_without_it(build):
@@ -46,16 +46,16 @@ def test_no_recovery_of_the_store_beside_a_primary_that_serves_without_it(build)
         stopped.stop()
         with disturbances.dropping(herd, [primary], f"tcp dport {primary.raft_port}"):  # only its agent tells of it
             refused = herd.ctl("store", "recover", "--force", node=stopped)
-        assert refused.returncode == 1 and f"{primary.name} answers, and runs as a primary" in refused.stderr, refused.stderr
+        assert refused.returncode == 1 and f"{primary.name} is running as a primary" in refused.stderr, refused.stderr
         primary.stop()
         refused = herd.ctl("store", "recover", "--force", node=stopped)
-        assert refused.returncode == 1 and f"PostgreSQL on {primary.name} runs without its agent" in refused.stderr, refused.stderr
+        assert refused.returncode == 1 and f"PostgreSQL on {primary.name} is running without its agent" in refused.stderr, refused.stderr
         assert herd.ctl("store", "recover", "--force", "--risk-two-primaries", node=stopped).returncode == 0
         stopped.start()
         system.wait_until(lambda: f"do not fail over: PostgreSQL on {primary.name}" in herd.ctl("status", node=stopped).stdout, 40,
                           lambda: herd.ctl("status", node=stopped).stdout)
         refused = herd.ctl("failover", "--candidate", stopped.name, "--force", node=stopped)
-        assert refused.returncode == 1 and "runs without its agent" in refused.stderr, refused.stdout + refused.stderr
+        assert refused.returncode == 1 and "is running without its agent" in refused.stderr, refused.stdout + refused.stderr
         stopped.stop()
         system.kill_family(int((primary.data / "postmaster.pid").read_text().split()[0]))
         herd.do("store", "recover", "--force", node=stopped)
@@ -74,14 +74,14 @@ def test_no_session_ends(herd, disturb, seconds):
 def test_commits_that_wait_are_shown(herd):
     primary = herd.wait_ready()
     with Client(herd.nodes, 0.02, 0.1), disturbances.dropping(herd, [primary], f"tcp sport {primary.postgres_port} ip saddr {primary.host}"):
-        system.wait_until(lambda: f"commits on {primary.name} have waited" in herd.ctl("status").stdout, 10, "status says so")
+        system.wait_until(lambda: f"commits on {primary.name} have been waiting" in herd.ctl("status").stdout, 10, "status says so")
 
 
 def test_a_closed_port_of_the_primary_is_one_finding(herd):
     primary = herd.wait_ready()
     with Client(herd.nodes, 0.02, 0.1), disturbances.dropping(herd, [primary], f"tcp dport {primary.postgres_port} ip daddr {primary.host}"):
         system.wait_until(lambda: first_causes(herd) == ["primary_port_closed"], 100, lambda: herd.ctl("status").stdout)
-        assert f"not kept: {primary.name} runs, but no standby" in herd.ctl("status").stdout
+        assert f"not guaranteed: {primary.name} is running, but no standby" in herd.ctl("status").stdout
 
 
 def test_a_store_whose_disk_fills_is_named_before_and_after(herd):
@@ -115,4 +115,4 @@ def test_a_former_primary_that_cannot_be_rewound_is_told_its_way_out(herd):
         disturbances.lose_link(herd, primary, 4)
         client.wait_for_acks(5, other_than=primary)
     system.wait_until(lambda: first_causes(herd) == ["diverged"], 60, lambda: herd.ctl("status").stdout)
-    assert re.search(f"reinit {herd.scope} {primary.name}.*{primary.name} +replica +diverged", herd.ctl("status").stdout, re.S)
+    assert re.search(f"reinit {herd.scope} {primary.name}.*{primary.name} +standby +diverged", herd.ctl("status").stdout, re.S)

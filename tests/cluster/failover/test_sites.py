@@ -78,11 +78,11 @@ def test_the_loss_of_each_site_is_foreseen(herd):
         return {row["site"] for row in json.loads(herd.ctl("doctor", "--json").stdout)["sites"] if row["survived"]}
     herd.configure(synchronous_cross_site="local_only")
     wait_for_synchronous_sites(herd, lambda sites: sites == {"A"})
-    assert survived() == {"B", "C"} and "confirmed commits may be" in herd.ctl("what-if", "site=A=down").stdout
+    assert survived() == {"B", "C"} and "acknowledged commits may be" in herd.ctl("what-if", "site=A=down").stdout
     herd.configure(synchronous_cross_site="remote_only")
     wait_for_synchronous_sites(herd, lambda sites: "A" not in sites)
-    assert survived() == set(SITES) and "no commit that was confirmed" in herd.ctl("what-if", "site=A=down").stdout
-    assert "loses its majority" in herd.ctl("what-if", "site=B=down", "site=C=down").stdout
+    assert survived() == set(SITES) and "no acknowledged commits" in herd.ctl("what-if", "site=A=down").stdout
+    assert "loses its quorum" in herd.ctl("what-if", "site=B=down", "site=C=down").stdout
 
 
 @pytest.mark.parametrize("mode", ["true", "quorum"])
@@ -111,4 +111,4 @@ def test_status_names_what_is_out_of_place(herd):
     neighbour.stop()
     del neighbour.extra["site"]
     neighbour.start()
-    system.wait_until(lambda: f"no site is set on {neighbour.name}" in codes() and "but not in a site" in codes(), 30, codes)
+    system.wait_until(lambda: f"no site is set on {neighbour.name}" in codes() and "but is not in a site" in codes(), 30, codes)

@@ -47,7 +47,7 @@ def leave_only_postgresql(node):
 def test_a_killed_primary_is_replaced_and_returns_as_a_standby(build):
     with running(build, networked=False) as (herd, primary, client):
         by_api = ("-d", primary.url(""), "status")
-        system.wait_until(lambda: "take-over is on" in herd.ctl(*by_api).stdout, 20, "who may not read the store sees it too")
+        system.wait_until(lambda: "; fast failover after" in herd.ctl(*by_api).stdout, 20, "who may not read the store sees it too")
         assert "runs Patroni" not in herd.ctl(*by_api).stdout
         herd.kill(primary)
         successor = successor_of(primary, client)
@@ -55,7 +55,7 @@ def test_a_killed_primary_is_replaced_and_returns_as_a_standby(build):
         herd.bring_back(primary)
         assert herd.wait_ready() is successor and not client.lost(successor)
         for said in (herd.ctl("events").stdout, herd.ctl("why", "-n", "0").stdout):
-            assert "and it was fenced" in said and " s later" in said
+            assert "and it was fenced" in said and ". The failover took " in said
         said = herd.ctl("events", "--json").stdout
         assert all(f'"{phase}_ms"' in said for phase in ("seal", "grace", "cut", "votes", "store", "promotion"))
 
@@ -88,7 +88,7 @@ def test_a_primary_that_may_be_replaced_sends_new_sessions_on(build):
         assert log_in([primary]).stdout.strip() == primary.host
         herd.cut_off(primary)
         successor = successor_of(primary, client)
-        wait_for_line(primary, "another member may have taken over")
+        wait_for_line(primary, "another member may have become the primary")
         system.wait_until(lambda: "cut off from its cluster" in log_in([primary]).stderr, 3, "the login is refused")
         assert f'"{successor.host}"' in log_in([primary, successor]).stderr, "libpq has not tried its next host"
         herd.bring_back(primary)
@@ -134,7 +134,7 @@ def test_agents_that_are_killed_again_and_again_do_not_keep_a_cut_off_primary_op
         for _ in range(5):
             system.send(primary.agent(), signal.SIGKILL)
             time.sleep(3.5)
-        assert system.run(ask).stdout == "503" and "the store has not answered since this agent began" in primary.log.read_text()
+        assert system.run(ask).stdout == "503" and "the store has not responded since the agent started" in primary.log.read_text()
         successor = successor_of(primary, client)
         herd.bring_back(primary)
         assert herd.wait_ready() is successor and not client.lost(successor)
@@ -171,7 +171,7 @@ def test_a_standby_whose_replay_is_paused_has_no_vote(build):
         held = herd.replicas()[0]
         held.query("SELECT pg_wal_replay_pause()")
         leave_only_postgresql(primary)
-        wait_for_line(held, "replication has not ended for certain yet: replay is not at its end: RecoveryPause")
+        wait_for_line(held, "could not yet confirm that replication has stopped: replay has not finished, waiting for: RecoveryPause")
         assert client.wait_for_acks(20) is primary
         held.query("SELECT pg_wal_replay_resume()")
         assert not client.lost(successor_of(primary, client))
@@ -195,7 +195,7 @@ def test_a_primary_that_reaches_the_store_vetoes(build):
         standby = herd.candidate()
         receiver = standby.query("SELECT pid FROM pg_stat_wal_receiver")
         route(primary, "add", "ipproto", "tcp", "sport", primary.rest_port, "to", standby.host, "blackhole")
-        wait_for_line(standby, "the next one needs 2800 ms of silence")
+        wait_for_line(standby, "the next one starts only after 2800 ms without a reply")
         assert client.wait_for_acks(20) is primary and standby.query("SELECT pid FROM pg_stat_wal_receiver") == receiver
 
 
@@ -206,7 +206,7 @@ def test_an_agent_that_hangs_or_dies_is_no_reason(build):
         assert client.wait_for_acks(300) is primary
         system.send(agent, signal.SIGKILL)
         assert client.wait_for_acks(300) is primary and herd.wait_ready() is primary
-        assert not any("beginning a take-over" in node.log.read_text() for node in herd.nodes)
+        assert not any("starting a fast failover" in node.log.read_text() for node in herd.nodes)
 
 
 def test_the_primary_of_a_pause_is_fenced_after_resume(build):

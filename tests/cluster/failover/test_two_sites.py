@@ -229,7 +229,7 @@ def test_a_member_is_copied_anew_when_the_new_copy_of_its_leader_begins_later(si
     system.wait_until(lambda: sites.passive.standby_leader() is leader, 60, lambda: f"{leader.name} leads{sites.diagnosis}")
     log_size = replica.log.stat().st_size
     replica.start()
-    system.wait_until(lambda: b"lacks the WAL that comes next here" in replica.log.read_bytes()[log_size:], 60, lambda: f"a copy{replica.tail()}")
+    system.wait_until(lambda: b"lacks the WAL that this node needs next" in replica.log.read_bytes()[log_size:], 60, lambda: f"a copy{replica.tail()}")
     with Writer(sites.active.nodes, first_id=time.monotonic_ns()) as writer:
         writer.wait_for_acks(100)
     sites.wait_healthy()
@@ -253,7 +253,7 @@ def test_its_leader_is_copied_anew_on_request(sites):
     before = leader.postmaster()
     done = sites.passive.ctl("reinit", sites.passive.scope, leader.name, "--force", timeout=90)
     assert done.returncode == 0 and "completed" in done.stdout, done.stdout + done.stderr
-    assert "may need a new copy too" in done.stdout
+    assert "may need to be reinitialized too" in done.stdout
     [replica] = sites.passive.replicas()
     system.wait_until(lambda: upstream_of(leader) == sites.leader().host, 30, lambda: sites.upstreams())
     assert sites.passive.ctl("reinit", sites.passive.scope, replica.name, "--force", timeout=90).returncode == 0
@@ -269,17 +269,17 @@ def refusal_of(site, *words):
 
 
 def test_what_would_lose_commits_is_refused(sites, build):
-    assert "takes writes" in refusal_of(sites.passive, "promote-cluster")
+    assert "accepts writes" in refusal_of(sites.passive, "promote-cluster")
     with Herd(build, size=1, scope="stranger") as stranger:
         stranger.start()
         [node] = stranger.nodes
-        assert "another database system" in refusal_of(sites.active, "demote-cluster", "--host", node.host, "--port", str(node.postgres_port))
+        assert "a different database system identifier" in refusal_of(sites.active, "demote-cluster", "--host", node.host, "--port", str(node.postgres_port))
     [(receiver,)] = sites.passive.leader().query("SELECT pid FROM pg_stat_wal_receiver")
     system.send([receiver], signal.SIGSTOP)
     try:
         fill_wal_files(sites.leader(), 1)
         there = sites.passive.place()
-        assert "does not catch up" in refusal_of(sites.active, "demote-cluster", "--host", there["host"], "--port", str(there["port"]))
+        assert "is not catching up" in refusal_of(sites.active, "demote-cluster", "--host", there["host"], "--port", str(there["port"]))
     finally:
         system.send([receiver], signal.SIGCONT)
     sites.wait_healthy()
@@ -294,7 +294,7 @@ def test_a_demoted_site_keeps_what_the_other_was_promoted_without(sites):
     # As demote-cluster leaves it if the stream stalls after its check.
     demoted.configure(standby_cluster=json.dumps(there | {"primary_slot_name": demoted.slot, "keep_timeline": timeline}))
     system.wait_until(demoted.standby_leader, 90, lambda: f"it is demoted{demoted.diagnosis}")
-    assert "that this one lacks" in refusal_of(sites.passive, "promote-cluster")
+    assert "that this site has not received" in refusal_of(sites.passive, "promote-cluster")
     system.send([receiver], signal.SIGKILL)
     sites.passive.promote("--accept-loss")
     sites.swap()
@@ -379,7 +379,7 @@ def test_a_site_that_was_lost_comes_back(sites, leads_again):
         watch.judge(nothing_may_be_lost=True)
     wait_same_rows(sites)
     assert [node.postmaster() for node in lost.nodes] == servers, f"the move back has cost a member its data{lost.diagnosis}"
-    assert [node.name for node, size in log_sizes.items() if b"this node diverged" in node.log.read_bytes()[size:]] == [], sites.diagnosis
+    assert [node.name for node, size in log_sizes.items() if b"this node has diverged" in node.log.read_bytes()[size:]] == [], sites.diagnosis
     system.wait_until(lambda: not any(skips_archive(node) for node in sites.nodes), 30, f"all read their archives again{sites.diagnosis}")
 
 

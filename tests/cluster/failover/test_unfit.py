@@ -57,7 +57,7 @@ def test_a_winner_whose_script_refuses_leaves_the_lead_to_the_asynchronous_stand
     reload_with(winner, pre_promote="false")
     old.kill_everything()
     assert serves_again(herd, application) not in (old, winner)
-    assert f"{winner.name} gave up the lead because the pre_promote script failed" in herd.ctl("events").stdout
+    assert f"{winner.name} stepped down because the pre_promote script failed" in herd.ctl("events").stdout
 
 
 def test_a_winner_whose_script_hangs_does_too(herd, application):
@@ -78,7 +78,7 @@ def test_a_winner_whose_replay_hangs_does_too(herd, application):
 def test_a_synchronous_standby_whose_replay_hangs_is_named_and_replaced(herd, application):
     primary, hung = herd.leader(), herd.candidate()
     hang_replay(hung)
-    assert "stands still" in await_cause(herd, "replay_stands")
+    assert "replay is stalled" in await_cause(herd, "replay_stands")
     system.wait_until(lambda: psql(primary, "SHOW synchronous_standby_names") not in (hung.name, ""), 10, "another is chosen")
     system.wait_until(lambda: herd.candidate() is not hung, 10, "another is synchronous")
     assert herd.ctl("switchover", "--force", "--candidate", hung.name).returncode != 0
@@ -109,7 +109,7 @@ def test_an_idle_primary_probes_once_for_each_change_and_no_consumer_sees_it(her
     psql(primary, "SELECT pg_create_logical_replication_slot('consumer', 'test_decoding')")
 
     def next_id():
-        system.wait_until(lambda: "possible on" in herd.ctl("status").stdout, 20, lambda: herd.ctl("status").stdout)
+        system.wait_until(lambda: "possible on " in herd.ctl("status").stdout, 20, lambda: herd.ctl("status").stdout)
         return psql(primary, "SELECT txid_snapshot_xmax(txid_current_snapshot())")
     time.sleep(3)  # the last reload of a new cluster
     before = next_id()
@@ -126,10 +126,10 @@ def test_no_writes_are_promised_while_no_standby_would_confirm_them(herd):
     system.send(receivers, signal.SIGSTOP)
     try:
         psql(primary, "SELECT pg_reload_conf()")
-        system.wait_until(lambda: "no commit has been confirmed" in herd.ctl("status").stdout, 20, lambda: herd.ctl("status").stdout)
+        system.wait_until(lambda: "no commit has been acknowledged" in herd.ctl("status").stdout, 20, lambda: herd.ctl("status").stdout)
     finally:
         system.send(receivers, signal.SIGCONT)
-    system.wait_until(lambda: "possible on" in herd.ctl("status").stdout, 20, lambda: herd.ctl("status").stdout)
+    system.wait_until(lambda: "possible on " in herd.ctl("status").stdout, 20, lambda: herd.ctl("status").stdout)
 
 
 @pytest.fixture
@@ -143,8 +143,8 @@ def alone(build):
 def test_old_transaction_ids_are_named_with_their_database(alone, age, code):
     node = alone.leader()
     psql(node, f"UPDATE pg_database SET datfrozenxid = ((txid_current() - {age} + 4294967296) % 4294967296)::text::xid WHERE datname = 'template0'")
-    assert "the database template0" in await_cause(alone, code)
-    assert ("possible on" in alone.ctl("status").stdout) == (code == "transaction_ids_old")
+    assert "database template0" in await_cause(alone, code)
+    assert ("possible on " in alone.ctl("status").stdout) == (code == "transaction_ids_old")
     metric = re.compile(r"^matriarch_transaction_id_age\S* (\S+)", re.M)
     system.wait_until(lambda: any(float(value) >= age for value in metric.findall(node.get("/metrics")[1])), 20, "the metric shows it")
 

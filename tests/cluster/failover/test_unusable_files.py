@@ -44,7 +44,7 @@ def test_while_no_standby_is_better_off_it_stays_and_promises_no_writes(herd):
     said = herd.ctl("status").stdout
     for node in [primary, *herd.replicas()]:
         (node.data / "global/pg_filenode.map").chmod(0o600)
-    assert "pg_filenode.map: Permission denied" in said and "possible on" not in said
+    assert "pg_filenode.map: Permission denied" in said and "possible on " not in said
     assert herd.wait_healthy() is primary and primary.status()["timeline"] == 1
 
 
@@ -110,16 +110,16 @@ def test_a_member_without_its_tablespace_is_named_and_costs_no_other_its_copy(bu
     with pair_with_a_tablespace(build) as (pair, old, standby, place):
         table, away = psql(old, "SELECT pg_relation_filepath('archive')"), pair.work / "unmounted"
         place.rename(away)
-        system.wait_until(lambda: "is missing, or closed" in pair.ctl("status").stdout, 20, "status names it")
+        system.wait_until(lambda: "is missing, or not accessible" in pair.ctl("status").stdout, 20, "status names it")
         os.kill(psql(old, "SELECT pid FROM pg_stat_replication"), signal.SIGSTOP)
         psql(old, "SET synchronous_commit = local", "CREATE TABLE diverged ()")
         old.kill_everything()
-        system.wait_until(lambda: "not leading because a tablespace" in standby.log.read_text(), 90, "the only standby stands back")
+        system.wait_until(lambda: "not promoting because a tablespace" in standby.log.read_text(), 90, "the only standby stands back")
         assert pair.ctl("failover", "--force", "--candidate", standby.name, node=standby).returncode == 0
         psql(standby, "CREATE TABLE later ()")
         old.start()
         system.wait_until(lambda: "would be deleted here" in old.log.read_text(), 60, old.log.read_text)
-        assert (old.data / table).exists() and "possible on" not in pair.ctl("status", node=standby).stdout
+        assert (old.data / table).exists() and "possible on " not in pair.ctl("status", node=standby).stdout
         away.rename(place)
         pair.wait_healthy(120)
         assert old.query("SELECT * FROM archive") == standby.query("SELECT * FROM archive") == [(1,)]
@@ -145,4 +145,4 @@ def test_no_wal_is_replayed_into_an_empty_mount_point(build):
         standby.start()
         pair.wait_healthy(120)
         said = system.wait_until(lambda: "may lack files" in (text := pair.ctl("status").stdout) and text, 30, "a restart does not cure it")
-        assert "may be lost without" not in said
+        assert "can fail without data loss" not in said

@@ -141,7 +141,7 @@ class Guarded(Herd):
         try:
             self.relay.break_connections()
             # While one thread of a node reads the new file, another may connect with the old certificate, and renew the lease on and on.
-            system.wait_until(lambda: b"has ended on" in log.read_bytes()[logged:], self.ttl_s, lambda: f"the primary has read the file{self.diagnosis}")
+            system.wait_until(lambda: b" expired on " in log.read_bytes()[logged:], self.ttl_s, lambda: f"the primary has read the file{self.diagnosis}")
             self.relay.break_connections()
             yield
         finally:

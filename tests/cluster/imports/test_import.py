@@ -51,22 +51,22 @@ def test_cut_back_cut_and_finish_lose_nothing_and_leave_nothing(build):
         written = [path for place in beside_data for path in (place, *place.rglob("*")) if path.is_file()]
         written += [path for node in target.nodes for path in node.data.glob("base/pgsql_tmp/*")]
         assert [path for path in written if b"s0urce" in path.read_bytes()] == []
-        assert target.do("events", "--all").count("a cut was made") == 3
+        assert target.do("events", "--all").count("a cutover was completed") == 3
 
 
 def test_a_hosted_source_with_three_databases_has_a_way_back(build):
     databases = ("postgres", "shop", "Läden = 2")
     with sides(build, version=18, source_version=17, is_hosted=True, databases=databases) as (source, target):
-        assert "There is no way back after the cut" in target.do("import", "check", *target.naming(source))
+        assert "Rollback will not be possible after the cutover" in target.do("import", "check", *target.naming(source))
         source.ask("ALTER ROLE mover SET log_statement = ddl")
         source.ask("GRANT pg_create_subscription TO mover; CREATE ROLE rds_superuser; GRANT rds_superuser TO mover")
         with Customer(source, target) as customer:
-            assert "There is no way back" not in start(source, target)
+            assert "Rollback will not be possible" not in start(source, target)
             assert [("s0urce" in conninfo) for conninfo, in target.ask("SELECT subconninfo FROM pg_subscription")] == [False] * 3
-            assert "app, mover could not log in here" in target.refuses("import", "cut", "--force")
+            assert "could not log in: app, mover." in target.refuses("import", "cut", "--force")
             target.ask("ALTER ROLE app PASSWORD 'app'; ALTER ROLE mover PASSWORD 'another'")
             with contextlib.closing(connect(source.port, user="mover")):
-                assert "sessions of mover, which cannot be locked out" in target.refuses("import", "cut", "--force")
+                assert "sessions of roles that cannot be locked out: mover." in target.refuses("import", "cut", "--force")
             target.do("import", "cut", "--force")
             customer.writes_to(target)
             assert [(is_open(source.port, name), is_open(target.port, name)) for name in databases] == [(False, True)] * 3
@@ -87,11 +87,11 @@ def test_check_names_every_obstacle_and_nothing_is_changed(build):
         def refusal(*words):
             return target.refuses("import", "start", *(words or target.naming(source)), "--force")
 
-        assert "every user of this host can read" in refusal("--from", "postgres://mover:secret@127.0.0.1/shop")
-        assert "wants a connection string" in refusal("--from", "old.example.com")
+        assert "every user of this host could read" in refusal("--from", "postgres://mover:secret@127.0.0.1/shop")
+        assert "requires a connection string" in refusal("--from", "old.example.com")
         assert "password authentication failed" in refusal("--from", f"host=127.0.0.1 port={source.port} user=app", "--password-file", target.password_file)
-        assert "has no database shpo" in refusal(*target.naming(source), "--database", "shpo")
-        assert "UPDATE would fail on public.notes" in refusal(*target.naming(source)[:-1])
+        assert "database shpo does not exist" in refusal(*target.naming(source), "--database", "shpo")
+        assert "UPDATE would fail on tables that have no primary key, or a deferrable one: public.notes" in refusal(*target.naming(source)[:-1])
 
         source.ask("""CREATE TABLE helper (id int PRIMARY KEY); CREATE FUNCTION fits(int) RETURNS bool LANGUAGE plpgsql AS 'BEGIN PERFORM FROM helper;
                       RETURN true; END'; ALTER TABLE counter ADD CHECK (fits(n)); CREATE TABLE documents (body json)""", user="app")
@@ -110,9 +110,11 @@ def test_check_names_every_obstacle_and_nothing_is_changed(build):
         source.crash()
         source.start("-c wal_level=replica -c synchronous_standby_names='*'")
         said = refusal()
-        for remedy in ("array_nulls", "public.events_0, public.spare", "positive is NOT VALID", "the event trigger notes",
-                       "large objects", "belongs to postgres", "audit on public.orders", "BYPASSRLS", "GRANT pg_signal_backend", "Give it REPLICATION",
-                       "SET statement_timeout = 0", "wal_level=logical", "it has the database used", "Name the standbys", "preload not_installed"):
+        for remedy in ("array_nulls", "public.events_0, public.spare", "positive is NOT VALID", "event trigger notes",
+                       "large objects", "owners of the database or its data: postgres", "audit on public.orders", "BYPASSRLS",
+                       "GRANT pg_signal_backend", "Give it REPLICATION",
+                       "SET statement_timeout = 0", "wal_level=logical", "it has the database used", "List the standbys by name",
+                       "preload the library not_installed"):
             assert remedy in said
         assert source.ask(OURS) == target.ask(OURS, "postgres") == [] and target.findings() == set()
 
@@ -139,12 +141,12 @@ def test_what_differs_stops_the_cut_and_back_abandons(build):
         target.ask("UPDATE counter SET n = 0")
         assert "exited with code 3" in target.refuses("import", "cut", "--force", "--move-clients", "exit 3")
         assert is_open(source.port) and not is_open(target.port) and "import_diverged" not in target.findings()
-        assert "nothing was cut yet" in target.refuses("import", "finish", "--force")
+        assert "there has been no cutover yet" in target.refuses("import", "finish", "--force")
 
         target.do("import", "back", "--force")
 
         assert source.ask(OURS) == target.ask(OURS, "postgres") == [] and is_open(source.port)
-        assert "Nothing is in the way" in target.do("import", "check", *target.naming(source)), "the cluster is as new"
+        assert "No blocking problems found" in target.do("import", "check", *target.naming(source)), "the cluster is as new"
 
 
 def test_bytes_that_are_no_text_and_forced_row_security_come_along(build):
@@ -153,7 +155,7 @@ def test_bytes_that_are_no_text_and_forced_row_security_come_along(build):
         source.ask("""CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE child (own text, PRIMARY KEY (id)) INHERITS (parent);
                       ALTER TABLE parent ADD later int""", "old", "app")
         source.ask("ALTER TABLE events_0 ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; INSERT INTO events (kind) VALUES (0)")
-        assert "the order of the columns of public.child" in start(source, target)
+        assert "the column order of public.child" in start(source, target)
         source.ask(r"INSERT INTO child VALUES (1, E'\377', 2)", "old")
         target.do("import", "cut", "--force")
         assert target.ask("SELECT ascii(own), later FROM child", "old") == [(255, 2)] and target.ask("SELECT count(*) FROM events") == [(1,)]
@@ -167,7 +169,7 @@ def test_extensions_come_along_and_a_tablespace_is_named_as_left_behind(build):
         system.wait_until(lambda: source.ask("SHOW allow_in_place_tablespaces") == [("on",)], 10, "the setting")
         source.ask("CREATE TABLESPACE fast LOCATION ''")
         source.ask("CREATE EXTENSION citext; CREATE TABLE far (id citext PRIMARY KEY) TABLESPACE fast; INSERT INTO far VALUES ('A')")
-        assert "the placement in the tablespaces fast" in start(source, target)
+        assert "the assignment of objects to the tablespaces fast" in start(source, target)
         target.do("import", "cut", "--force")
         assert target.ask("SELECT count(*) FROM far WHERE id = 'a'") == [(1,)]
 
@@ -231,13 +233,13 @@ def test_a_hosted_source_loses_no_rows_by_a_table_that_is_copied_anew(build):
         start(source, target)
         target.ask("ALTER ROLE app PASSWORD 'app'; ALTER ROLE mover PASSWORD 'another'")
         target.do("import", "cut", "--force")
-        assert "Only a superuser could empty public.kinds" in target.refuses("import", "back", "--force", "--copy-anew", "shop.public.kinds")
+        assert "Only a superuser can empty public.kinds" in target.refuses("import", "back", "--force", "--copy-anew", "shop.public.kinds")
         target.ask("INSERT INTO kinds VALUES (2)")
         system.wait_until(lambda: source.ask("SELECT count(*) FROM kinds") == [(2,)], 30, "the source still follows")
         target.ask(kinds, user="app")
-        system.wait_until(lambda: "without the new tables (1)" in target.ctl("status").stdout, 30, "status says so")
+        system.wait_until(lambda: "except for new tables (1)" in target.ctl("status").stdout, 30, "status says so")
 
-        assert "Drop the foreign keys that refer to it" in target.refuses("import", "back", "--force")
+        assert "Drop the foreign keys that reference it" in target.refuses("import", "back", "--force")
 
         for side in (source, target):
             side.ask("ALTER TABLE audit DROP CONSTRAINT kind")
@@ -258,7 +260,7 @@ def test_a_source_that_is_lost_in_the_way_back_is_a_risk_with_a_way_out(build):
 
         said = target.do("import", "finish", "--without-source", "--force")
 
-        assert "This cluster stays closed" in said and not is_open(target.port)
+        assert "This cluster rejects applications" in said and not is_open(target.port)
         target.ask("".join(line for line in said.splitlines() if line.strip().startswith("GRANT")))
         assert is_open(target.port)
 
@@ -300,7 +302,7 @@ def test_a_slot_that_the_source_has_lost_is_noticed(build):
         target.ask("ALTER SUBSCRIPTION matriarch_import_1 DISABLE")
         system.wait_until(lambda: source.ask("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active"), 20, "it is dropped")
         await_finding(target, "import_stalled")
-        assert "has lost the slot" in target.refuses("import", "cut", "--force")
+        assert "has lost replication slot" in target.refuses("import", "cut", "--force")
         target.do("import", "back", "--force")
         start(source, target)
         target.do("import", "cut", "--force")
@@ -347,10 +349,10 @@ def test_a_standby_that_cannot_be_closed_calls_the_cut_off(build):
             run = session.cursor().execute
             run("ALTER SYSTEM SET pre_auth_delay = 3")
             run("SELECT pg_reload_conf()")
-            assert f"{standby.name} does not let us in" in refusal()
+            assert f"could not connect to {standby.name} to terminate its sessions" in refusal()
             run("ALTER SYSTEM RESET pre_auth_delay")
             run("SELECT pg_reload_conf(), pg_wal_replay_pause()")
-            assert "is behind" in refusal()
+            assert "lags by more than 2 s" in refusal()
             run("SELECT pg_wal_replay_resume()")
 
         target.do("import", "back", "--force")

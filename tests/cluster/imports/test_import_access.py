@@ -75,7 +75,7 @@ def test_the_sources_pg_hba_comes_along_and_no_cutover_widens_it(build):
         put_first(source, "host all @leavers all reject\nhost all all 10.1.0.0/16 trust")
         assert "host all all 10.1.0.0/16 scram-sha-256" in start(source, target)
         put_first(source, "host all later all reject")
-        assert "rejects by 'host all later all reject'" in target.refuses("import", "cut", "--force") and is_open(source.port)
+        assert "rejects with the line 'host all later all reject'" in target.refuses("import", "cut", "--force") and is_open(source.port)
         target.do("hba", "add", "--force", "--first", "host all later all reject")
         system.wait_until(lambda: all(node.query("SELECT 1 FROM pg_hba_file_rules WHERE 'later' = ANY (user_name)") for node in target.nodes), 20, "the line")
 
@@ -107,13 +107,13 @@ def test_the_copied_pg_hba_does_not_defeat_a_router(build):
 def test_start_asks_about_what_it_cannot_know_or_limit(build):
     with sides(build, size=1, is_hosted=True) as (source, target):
         def question():
-            return target.says("import", "start", *target.naming(source), input="n\n", code=1).rpartition("Begin the import?")[0].rpartition("\n")[2]
+            return target.says("import", "start", *target.naming(source), input="n\n", code=1).rpartition("Start the import?")[0].rpartition("\n")[2]
 
-        assert "pg_hba cannot be read" in (asked := question()) and "no max_slot_wal_keep_size" in asked
+        assert "pg_hba cannot be read" in (asked := question()) and "max_slot_wal_keep_size is not set" in asked
         source.ask("ALTER SYSTEM SET max_slot_wal_keep_size = '1GB'")
         source.ask("GRANT EXECUTE ON FUNCTION pg_hba_file_rules TO mover")
         put_first(source, "host all app 10.1.0.0/16 reject")
-        assert "rejects by 'host all app 10.1.0.0 255.255.0.0 reject'" in target.do("import", "check", *target.naming(source))
+        assert "rejects with the line 'host all app 10.1.0.0 255.255.0.0 reject'" in target.do("import", "check", *target.naming(source))
         assert "pg_hba" not in (asked := question()) and "max_slot_wal_keep_size" not in asked
 
 
@@ -123,7 +123,7 @@ def test_an_open_transaction_of_a_role_that_may_stay_blocks_the_cutover(build):
         start(source, target, "--leave-out", "watcher")
         with contextlib.closing(connect(source.port, user="watcher")) as watcher:
             watcher.cursor().execute("BEGIN; SELECT")
-            assert "open transactions of watcher" in target.refuses("import", "cut", "--force") and is_open(source.port)
+            assert "could commit after the cutover, of these roles: watcher" in target.refuses("import", "cut", "--force") and is_open(source.port)
             watcher.cursor().execute("INSERT INTO late VALUES (1); COMMIT")
             target.do("import", "cut", "--force")
         assert target.ask("TABLE late") == [(1,)]
@@ -138,7 +138,7 @@ def test_the_constraints_of_postgresql_18(build):
                       CREATE TABLE rooms (id int, during int4range, guest text, PRIMARY KEY (id, during WITHOUT OVERLAPS));
                       INSERT INTO rooms VALUES (1, '[1,2)'), (1, '[2,3)')""", user="app")
         said = target.says("import", "check", *target.naming(source), code=1)
-        assert "has_code is NOT VALID" in said and "positive" not in said and "a unique index as REPLICA IDENTITY" not in said
+        assert "has_code is NOT VALID" in said and "positive" not in said and "a unique index becomes the REPLICA IDENTITY" not in said
         source.ask("DELETE FROM legacy WHERE code IS NULL; ALTER TABLE legacy VALIDATE CONSTRAINT has_code")
         start(source, target)
         source.ask("UPDATE rooms SET guest = 'a' WHERE during = '[2,3)'; UPDATE legacy SET code = -2")

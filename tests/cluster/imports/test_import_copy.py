@@ -102,7 +102,7 @@ def test_after_a_power_cut_the_finished_tables_stay_and_no_change_comes_twice(bu
             target.start()
             with Customer(source, target) as customer, rows_without_key(source):
                 command = target.until_step(4, "import", "start", *target.naming(source), *TRUST, "--force")
-                assert any("1 of 8 tables are left" in line for line in command.stdout)
+                assert any("1 of 8 tables remaining" in line for line in command.stdout)
                 written_by = "SELECT DISTINCT xmin FROM early WHERE n = 0"
                 before = target.ask(written_by)
                 target.ask("UPDATE matriarch_import.state SET epoch = epoch")  # a commit, which brings that to the standbys
@@ -226,7 +226,7 @@ def test_a_table_that_is_being_copied_anew_is_named_for_a_lost_source(build):
         target.do("edit-config", "--force", "-p", "max_sync_workers_per_subscription=0")
         system.wait_until(lambda: target.ask("SHOW max_sync_workers_per_subscription") == [("0",)], 10, "the setting")
         command = target.until_step(1, "import", "cut", "--force", "--copy-anew", "shop.public.notes")
-        assert any("1 of 1 tables are left" in line for line in command.stdout)
+        assert any("1 of 1 tables remaining" in line for line in command.stdout)
         source.crash()
         said = target.do("import", "back", "--without-source", "--force")
         assert "their rows are missing: public.notes" in said and not [line for line in said.splitlines() if line.strip().startswith("GRANT")]
@@ -239,7 +239,7 @@ def test_rows_that_a_corrupt_index_has_let_in_are_mended_at_the_source(build):
         source.ask("CREATE TABLE names (id serial PRIMARY KEY, name text UNIQUE); INSERT INTO names (name) SELECT md5(generate_series(1, 30000)::text)")
         for statement in ready.format(False), "INSERT INTO names VALUES (0, md5('1'))", ready.format(True):
             source.ask(statement)
-        assert "Mend them there" in target.refuses("import", "start", *target.naming(source), "--force")
+        assert "Fix them on the source" in target.refuses("import", "start", *target.naming(source), "--force")
         source.ask("DELETE FROM names WHERE id = 0")
         start(source, target)
         target.do("import", "cut", "--force")
@@ -253,14 +253,14 @@ def test_half_a_copy_is_not_offered_for_a_lost_source(build):
         system.wait_until(lambda: target.ask("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), 60, "the copy is at the gate")
         source.crash()
         said = target.do("import", "back", "--without-source", "--force")
-        assert "the first copy has not ended" in said and not [line for line in said.splitlines() if line.strip().startswith("GRANT")]
+        assert "the initial copy did not finish" in said and not [line for line in said.splitlines() if line.strip().startswith("GRANT")]
         assert command.wait(30) != 0
 
 
 def test_a_unique_index_serves_as_identity(build):
     with sides(build) as (source, target):
         source.ask("DROP TABLE notes CASCADE; CREATE TABLE tags (name text NOT NULL UNIQUE, body json); INSERT INTO tags VALUES ('a', '1')", user="app")
-        assert "a unique index as REPLICA IDENTITY for public.tags" in target.do("import", "start", *target.naming(source)[:-1], "--force")
+        assert "a unique index becomes the REPLICA IDENTITY of public.tags" in target.do("import", "start", *target.naming(source)[:-1], "--force")
         source.ask("UPDATE tags SET name = 'b'")
         target.do("import", "cut", "--force")
         target.ask("UPDATE tags SET name = name || 'c'")
@@ -273,8 +273,8 @@ def test_one_table_is_copied_anew(build):
         start(source, target)
         target.ask("""DELETE FROM "Große Lager"."it's"; INSERT INTO notes VALUES ('stray')""")
         assert "add --copy-anew shop.public.notes" in target.refuses("import", "cut", "--force")
-        assert "drops the whole copy" in target.refuses("import", "back", "--force", "--copy-anew", "shop.public.notes")
-        assert "There is no notes" in target.refuses("import", "cut", "--force", "--copy-anew", "notes")
+        assert "drops all imported data" in target.refuses("import", "back", "--force", "--copy-anew", "shop.public.notes")
+        assert "No such table: notes" in target.refuses("import", "cut", "--force", "--copy-anew", "notes")
         target.do("import", "cut", "--force", "--copy-anew", "shop.public.notes", "--copy-anew", '''shop."Große Lager"."it's"''')
         assert target.ask("""SELECT text FROM notes UNION ALL SELECT t FROM "Große Lager"."it's" """) == [("twice",), ("twice",), ("ä",)]
 

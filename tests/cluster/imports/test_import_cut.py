@@ -31,7 +31,7 @@ def test_a_standby_that_is_not_named_gets_the_closing_and_a_delayed_one_needs_a_
             side.ask("GRANT pg_read_all_stats TO mover")
         with running(source.programs / "pg_receivewal", "-h", source.directory, "-p", source.port, "-U", "postgres", "-D", system.owned_directory(target.work / "wal")):
             assert "if it were promoted: delayed. Let" in target.refuses("import", "cut", "--force")
-            assert "called off" not in target.do("events"), "the source was never closed"
+            assert "cutover was cancelled" not in target.do("events"), "the source was never closed"
             target.do("import", "cut", "--force", "--without-standby", "delayed")
         source.crash()
         source.run("pg_ctl", "-D", "prompt", "promote")
@@ -62,7 +62,7 @@ def test_a_write_after_the_mark_calls_the_cut_off(build):
         target.do("import", "start", *target.naming(source), "--leave-out", "watcher", "--force")
         with running("psql", "-X", "-h", source.directory, "-p", source.port, "-U", "watcher", "shop", stdin=subprocess.PIPE, text=True) as watcher:
             print(r"UPDATE counter SET n = n + 1 \watch 0.1", file=watcher.stdin, flush=True)
-            assert "somebody has written to shop on the source after it was closed" in target.refuses("import", "cut", "--force")
+            assert "database shop on the source was written to after applications were locked out" in target.refuses("import", "cut", "--force")
         assert is_open(source.port) and not is_open(target.port)
         target.do("import", "cut", "--force")
 

@@ -16,7 +16,7 @@ def test_a_superuser_is_not_taken_for_the_provider(build):
         target.ask(PASSWORDS)
         with contextlib.closing(connect(source.port, user="rdsadmin")), contextlib.closing(connect(source.port, user="watcher")):
             with contextlib.closing(connect(source.port, user="jobs")):
-                assert "has sessions of jobs, which" in target.refuses("import", "cut", "--force")
+                assert "has sessions of roles that cannot be locked out: jobs. " in target.refuses("import", "cut", "--force")
             target.do("import", "cut", "--force")
 
 
@@ -60,7 +60,7 @@ def test_what_would_gain_a_superusers_rights_is_refused(build):
         said = target.refuses("import", "check", *target.naming(source))
         assert "public.hashes, public.inbox, public.run(text)" in said and "harmless" not in said
         source.ask("DROP VIEW hashes; ALTER VIEW inbox OWNER TO app; ALTER FUNCTION run OWNER TO app", user="setup")
-        assert "Nothing is in the way" in target.do("import", "check", *target.naming(source))
+        assert "No blocking problems found" in target.do("import", "check", *target.naming(source))
 
 
 def test_a_copy_that_is_opened_without_its_source_gives_no_number_twice(build):
