@@ -19,11 +19,11 @@ def say(text):
 
 
 def show(herd):
-    say("starting three nodes, each with PostgreSQL, an agent, a guardian and a store; no etcd anywhere")
+    say("starting three nodes, each with PostgreSQL and Matriarch's built-in store; no etcd is needed")
     began = time.monotonic()
     herd.start(deadline_s=90)
-    say(f"the herd stands after {time.monotonic() - began:.1f} s; synchronous replication is on")
-    say(f"take-over is on, with the default times of `matriarch create`, not those of `--failover fast`: it tolerates {json.loads(herd.ctl('doctor', '--json').stdout)['bears']}")
+    say(f"the cluster is up after {time.monotonic() - began:.1f} s; synchronous replication is on")
+    say(f"fast failover is on, with the default timeouts of `matriarch create`, which tolerate {json.loads(herd.ctl('doctor', '--json').stdout)['bears']}")
     print(herd.topology())
 
     old = herd.leader()
@@ -31,21 +31,21 @@ def show(herd):
     writer = Writer(herd.nodes)
     writer.start()
     writer.wait_for_acks(200)
-    system.wait_until(herd.offers_takeover, 30, "the standbys are ready for a take-over")
+    system.wait_until(herd.offers_takeover, 30, "the standbys are ready for a fast failover")
 
-    say(f"a client writes without a pause; now everything of {old.name}, the primary's node, is killed with SIGKILL")
+    say(f"a client writes continuously; now all processes of the primary, {old.name}, are killed with SIGKILL")
     killed_at = old.kill_everything()
     new = herd.wait_leader(30, other_than=old)
     writer.wait_for_acks(200, 30)
     failover_gap = writer.gap_after(killed_at)
-    say(f"{new.name} leads and serves: the client could not write for {failover_gap * 1000:.0f} ms")
-    say(f"this host has refused connections, so nobody had to be patient; one that falls silent is waited for {herd.dynamic['matriarch']['failover']['takeover_after']}")
+    say(f"{new.name} is the new primary: the client could not write for {failover_gap * 1000:.0f} ms")
+    say(f"the old primary's host refused connections, so no timeout applied; an unreachable host is given {herd.dynamic['matriarch']['failover']['takeover_after']}")
 
-    say(f"the service of {old.name} is started again, as a service manager would; it finds its way back by itself")
+    say(f"the service of {old.name} is restarted, as systemd would do; it rejoins as a standby automatically")
     began = time.monotonic()
     old.start()
     herd.wait_healthy(90)
-    say(f"{old.name} replicates again after {time.monotonic() - began:.1f} s")
+    say(f"{old.name} is streaming again after {time.monotonic() - began:.1f} s")
 
     writer.wait_for_acks(50)
     target = herd.candidate()
@@ -75,21 +75,21 @@ def show(herd):
 def what_next(herd):
     leader = herd.leader()
     tool = f"{herd.programs / 'matriarch'} -c {leader.file}"
-    print(f"The herd goes on. Try, in another terminal (as root or as its owner):\n"
+    print(f"The cluster keeps running. Try, in another terminal (as root or as its owner):\n"
           f"  {tool} topology\n"
           f"  {tool} switchover\n"
           f"  {tool} why\n"
           f"  curl -s http://{leader.host}:{leader.rest_port}/cluster\n"
           f"  kill -9 {leader.postmaster()}   # PostgreSQL of {leader.name}: a standby takes over\n"
-          f"  kill -9 {leader.guardian()}   # the guardian of {leader.name}: what it watched over ends too\n"
+          f"  kill -9 {leader.guardian()}   # the guardian of {leader.name}: its PostgreSQL stops too\n"
           f"  {' '.join([*leader.prefix, str(leader.programs / 'matriarch'), str(leader.file)])}   # starts {leader.name} again\n"
-          f"Ctrl-C ends it and cleans up.")
+          f"Press Ctrl-C to stop the cluster and clean up.")
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", required=True, help="directory of the programs")
-    parser.add_argument("--once", action="store_true", help="show it, clean up and exit")
+    parser.add_argument("--once", action="store_true", help="run the demo once, clean up and exit")
     options = parser.parse_args()
     with Herd(options.build, dynamic=settings_of_create(options.build), scope="demo", bare=True) as herd:
         code = show(herd)

@@ -18,7 +18,7 @@ def keys_that_say_reload():
         for names, rest in re.findall(r"^\| (`.*?`) (\|.*)", section, re.M):
             first, *others = re.findall(r"`(.*?)`", names)
             for key in (first, *(first.rpartition(".")[0] + other for other in others)):
-                says_reload[key] = "| reload |" in rest or "A change counts after a reload." in section
+                says_reload[key] = "| reload |" in rest or "Changes take effect after a reload." in section
     users = "postgresql.authentication."
     for listed, twin in (("etcd3.", "etcd."), ("zookeeper.", "exhibitor."), (users + "replication.", users + "superuser."), (users + "replication.", users + "rewind.")):
         says_reload = {twin + key.removeprefix(listed): says for key, says in says_reload.items() if key.startswith(listed)} | says_reload
