@@ -5,18 +5,18 @@
   become: true
   any_errors_fatal: true
   tasks:
-    - name: Ask whether this host leads
+    - name: Check whether this host is the primary
       ansible.builtin.import_role:
         name: matriarch
         tasks_from: leads
 
-    - name: Sort the hosts
+    - name: Group the hosts by role
       ansible.builtin.group_by:
         key: "{{ 'matriarch_last' if matriarch_leads else 'matriarch_first' }}"
       changed_when: false
 
-# The primary goes last, so that its role moves once.
-- name: Patch and reboot one host after the other
+# The primary is patched last, so that only one switchover is needed.
+- name: Patch and reboot the hosts one at a time
   hosts: matriarch_first:matriarch_last
   become: true
   serial: 1

@@ -6,5 +6,5 @@ function __matriarch_words
 end
 for program in matriarch patronictl
     complete -c $program -f -a '(__matriarch_words)'
-    complete -c $program -s c -l config-file -r -F -d 'configuration of a node'
+    complete -c $program -s c -l config-file -r -F -d 'node configuration file'
 end

@@ -1,4 +1,4 @@
-# What the Pods of a cluster need in their namespace when Kubernetes is the store.
+# The permissions that a cluster's Pods need in their namespace when Kubernetes is the store.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -9,7 +9,7 @@ kind: Role
 metadata:
   name: matriarch
 rules:
-  # The state of the cluster. With use_endpoints: endpoints, and the next rule.
+  # The cluster's state. With use_endpoints, replace configmaps with endpoints, and uncomment the next rule.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create, get, list, patch, watch, deletecollection]
@@ -17,7 +17,7 @@ rules:
   # - apiGroups: [""]
   #   resources: [services]
   #   verbs: [create]
-  # Each member tells of itself on its Pod, and has its role there as a label.
+  # Each member publishes its status on its Pod, and labels the Pod with its role.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, patch, watch]

@@ -18,9 +18,9 @@ Requires(pre): shadow-utils util-linux
 Recommends: cyrus-sasl-md5 iproute
 
 %description
-Runs one writable primary with its standbys and replaces it at once when it
-fails. Brings its own consensus store, stops what must not write any more, and
-reads the configuration files of Patroni.
+Automatic failover with fencing, backups with point-in-time recovery,
+connection pooling and upgrades for PostgreSQL. Has a built-in Raft store, and
+reads Patroni's configuration files.
 
 %package patroni-names
 Summary: Matriarch under the names of Patroni's programs
@@ -29,8 +29,8 @@ Requires: matriarch
 Conflicts: patroni
 
 %description patroni-names
-Links from patroni, patronictl and their like to matriarch, for scripts and
-units that use these names.
+Installs patroni, patronictl and Patroni's other program names as links to
+matriarch, for scripts and systemd units that use these names.
 
 %install
 mkdir -p %{buildroot}/etc/matriarch

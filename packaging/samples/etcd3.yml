@@ -1,7 +1,7 @@
-# A database node that keeps the cluster's state in an etcd you run already (etcd 3.4 or newer). The other nodes' files
-# differ in `name` and in this node's own addresses.
+# A database node that stores the cluster's state in an existing etcd cluster (etcd 3.4 or later). On the other nodes,
+# use the same file, and change `name` and the node's own addresses.
 #
-# What each key means, and its default: /usr/share/doc/matriarch/reference/configuration.md. To check a file: matriarch --validate-config etcd3.yml
+# For all keys and their defaults, see /usr/share/doc/matriarch/reference/configuration.md. To check this file, run: matriarch --validate-config etcd3.yml
 scope: demo
 namespace: /service
 name: db1
@@ -21,19 +21,19 @@ etcd3:
   # cert: /etc/matriarch/db1.crt
   # key: /etc/matriarch/db1.key
 
-# Read once, when the cluster is made. Afterwards: matriarch edit-config
+# Applied only when the cluster is created. To change these settings later, use `matriarch edit-config`.
 bootstrap:
   dcs:
-    # Seconds; loop_wait + 2 * retry_timeout is at most ttl. With a Patroni node in the cluster at least 20 / 1 / 3.
+    # In seconds. loop_wait + 2 * retry_timeout must not exceed ttl. While a member runs Patroni, the minimums are 20, 1 and 3.
     ttl: 30
     loop_wait: 10
     retry_timeout: 10
     synchronous_mode: true
     matriarch:
-      protect_commits: true  # also against cancels, and for change capture
+      protect_commits: true  # keeps commits synchronous if a client cancels, and protects logical replication
       failover:
-        takeover: true  # a silent primary is replaced without a wait for the ttl
-        takeover_after: 1300ms  # bears a second of silence of its host
+        takeover: true  # fast failover: replace an unreachable primary without waiting for its lease to expire
+        takeover_after: 1300ms  # the primary's host may be unreachable for a second without causing a failover
     maximum_lag_on_failover: 1048576
     postgresql:
       use_pg_rewind: true

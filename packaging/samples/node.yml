@@ -1,8 +1,8 @@
-# A database node with the consensus inside: three of these (db1, db2, db3) are a cluster that survives the loss of any
-# one, with no other service to run. The three files differ in `name` and in this node's own addresses.
-# Two database nodes and a witness (witness.yml) do as well.
+# A database node with the embedded Raft store, which needs no etcd. A cluster of three such nodes (db1, db2, db3) survives
+# the failure of any one. On the other nodes, use the same file, and change `name` and the node's own addresses.
+# You can also run two database nodes and a witness (see witness.yml).
 #
-# What each key means, and its default: /usr/share/doc/matriarch/reference/configuration.md. To check a file: matriarch --validate-config node.yml
+# For all keys and their defaults, see /usr/share/doc/matriarch/reference/configuration.md. To check this file, run: matriarch --validate-config node.yml
 scope: demo
 name: db1
 
@@ -14,30 +14,31 @@ restapi:
     password: CHANGE-ME
 
 embedded:
-  # Where a new node finds the others. The list is only where to begin: members are added and removed with
+  # The addresses at which a new node looks for the others. This is only the initial list: add and remove members with
   # `matriarch store add` and `matriarch store remove`.
   peers: ['10.0.0.1:7400', '10.0.0.2:7400', '10.0.0.3:7400']
   advertise: 10.0.0.1:7400
   listen: 0.0.0.0:7400
-  # The same on all nodes: they prove with it who they are, and what they say is encrypted.
+  # Must be the same on all nodes. It authenticates the nodes to each other, and their traffic is encrypted.
   secret: CHANGE-ME
-  # Better on another disk than pg_wal: each commit of the store waits for this one's fsync.
+  # Preferably not on the same disk as pg_wal, because every write to the store waits for an fsync here.
   data_dir: /var/lib/matriarch/demo
 
-# Read once, when the cluster is made. Afterwards: matriarch edit-config
+# Applied only when the cluster is created. To change these settings later, use `matriarch edit-config`.
 bootstrap:
   dcs:
-    # Seconds. The primary bears five without the network or the store.
+    # In seconds. With these values, the primary survives a 5 s outage of the network or the store.
     ttl: 12
     loop_wait: 1
     retry_timeout: 3
-    # true: a failover never loses a confirmed commit. false: it may lose up to maximum_lag_on_failover bytes.
+    # true: a failover loses no acknowledged commit while a synchronous standby is streaming.
+    # false: replication is asynchronous, and a failover loses the commits that the new primary has not received.
     synchronous_mode: true
     matriarch:
-      protect_commits: true  # also against cancels, and for change capture
+      protect_commits: true  # keeps commits synchronous if a client cancels, and protects logical replication
       failover:
-        takeover: true  # a silent primary is replaced without a wait for the ttl
-        takeover_after: 1300ms  # bears a second of silence of its host
+        takeover: true  # fast failover: replace an unreachable primary without waiting for its lease to expire
+        takeover_after: 1300ms  # the primary's host may be unreachable for a second without causing a failover
     maximum_lag_on_failover: 1048576
     postgresql:
       use_pg_rewind: true
@@ -68,6 +69,6 @@ postgresql:
     unix_socket_directories: /var/run/postgresql
 
 watchdog:
-  # A hardware watchdog resets the machine if all of Matriarch and the kernel's scheduler fail at once.
+  # A hardware watchdog resets the host if Matriarch cannot stop PostgreSQL, for example because the kernel hangs.
   mode: automatic
-  safety_margin: -1   # it bites after half of the ttl: Patroni's 5 s are longer than a short ttl
+  safety_margin: -1   # reset after half of the ttl; Patroni's default margin of 5 s does not suit a short ttl

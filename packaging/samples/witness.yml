@@ -1,5 +1,5 @@
-# A witness for two database nodes: it votes and stores the cluster's state (a few megabytes), and never runs PostgreSQL.
-# Start: matriarch witness witness.yml. The database nodes name its address among their embedded.peers, and it theirs.
+# A witness for two database nodes: a voting member that stores the cluster's state (a few megabytes), and never runs PostgreSQL.
+# Start it with `matriarch witness witness.yml`. On all three hosts, embedded.peers lists the witness and both database nodes.
 scope: demo
 name: witness1
 

@@ -34,7 +34,7 @@ def main(weed, kubernetes):
 def test_no_cluster_is_founded_before_the_repository_answers(main):
     add_keys(main, AWS_SECRET_ACCESS_KEY="wrong")
     main.install({"backup": REPOSITORY | {"schedule": {"every": "6h"}}, "config": {"postgresql": {"parameters": {"timezone": "Asia/Tokyo"}}}})
-    all_wait(main, "whether the repository has one")
+    all_wait(main, "whether the repository holds backups of one")
     add_keys(main)
     main.wait_whole()
     wait_backups(main)
@@ -64,7 +64,7 @@ def test_with_all_volumes_lost_the_pods_wait_for_the_restore(main):
     main.kubectl("delete", "pvc", "--all")
     main.kubectl("delete", "secret", "main-passwords", "main-authority")
     main.install()
-    all_wait(main, "Set restoreFrom")
+    all_wait(main, "To restore it, set restoreFrom")
     main.install({"restoreFrom": REPOSITORY | {"time": main.before_the_mistake, "takeOver": True}})
     with main.written_to("it is restored"):
         assert main.service().query(ORDERS) == [(1000,)]
@@ -77,12 +77,12 @@ def test_the_restore_acts_once(main):
         main.lose_volumes("main-0")
     main.matriarch("main-0", "backup", "now")
     main.lose_volumes(*main.pods())
-    all_wait(main, "and it acts once")
+    all_wait(main, "and is applied only once")
 
 
 def test_values_that_were_left_as_they_are_do_not_go_back_in_time_again(main):
     main.kubectl("patch", "secret", "main-authority", "--patch", '{"data": {"restored": null}}')
-    until(lambda: "was itself restored to that time" in main.log_of("main-0"), 120, "the first Pod refuses")
+    until(lambda: "was already restored to that time" in main.log_of("main-0"), 120, "the first Pod refuses")
     main.install({"restoreFrom": REPOSITORY | {"takeOver": True}})
     main.wait_whole()
     assert main.service().query(ORDERS) == [(1000,)] and main.service().query("SELECT count(*) > 0 FROM acknowledged") == [(True,)]

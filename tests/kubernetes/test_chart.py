@@ -80,11 +80,11 @@ def test_a_network_policy_lets_in_whom_it_names_or_the_namespace(render, clients
 
 
 @pytest.mark.parametrize("name, value, complaint", [
-    ("main", "secrets.storeSecret=CHANGE-ME", "everybody knows"), ("main", "replicas=2", "two nodes"), ("main", "replicaCount=5", "replicaCount"),
-    ("main.eu", "replicas=3", "name of the release"), ("main", "node.matriarch.kubernetes.use_endpoints=true", "the chart sets it"),
-    ("main", "podLabels.role=primary", "role"), ("main", "node.postgresql.parameters.wal_level=logical", "belongs below config.postgresql.parameters"),
-    ("main", "config.postgresql.parameters.work_mem=8MB,node.postgresql.parameters.work_mem=4MB", "has it, and wins"),
-    ("main", "config.log.level=DEBUG", "belongs below `node`"), ("main", "backup.existingSecret=bucket", "without backup.repository"),
+    ("main", "secrets.storeSecret=CHANGE-ME", "sample value CHANGE-ME"), ("main", "replicas=2", "two nodes"), ("main", "replicaCount=5", "replicaCount"),
+    ("main.eu", "replicas=3", "invalid release name"), ("main", "node.matriarch.kubernetes.use_endpoints=true", "the chart sets it"),
+    ("main", "podLabels.role=primary", "role"), ("main", "node.postgresql.parameters.wal_level=logical", "move it under config.postgresql.parameters"),
+    ("main", "config.postgresql.parameters.work_mem=8MB,node.postgresql.parameters.work_mem=4MB", "also sets it, and takes precedence"),
+    ("main", "config.log.level=DEBUG", "move it under `node`"), ("main", "backup.existingSecret=bucket", "without backup.repository"),
     ("main", "restoreFrom.takeOver=true", "without restoreFrom.repository"), ("main", "config.postgresql.parameters.ssl_cert_file=/a", "tls.existingSecret"),
     ("main", "restoreFrom.takeOver=true,restoreFrom.repository=/a", "would have no backups")])
 def test_what_would_not_run_or_change_nothing_is_refused(programs, name, value, complaint):

@@ -53,7 +53,7 @@ def test_no_pods_remove_no_member_and_one_empty_pod_founds_nothing(main):
     until(lambda: not main.pods(), 120, "the Pods end")
     main.kubectl("delete", "pvc/data-matriarch-0")
     main.kubectl("scale", "statefulset/matriarch", "--replicas=1")
-    until(lambda: "the claim data-matriarch-1 may have the cluster" in main.log_of("matriarch-0"), 90, "it says why it waits")
+    until(lambda: "PersistentVolumeClaim data-matriarch-1 may hold an existing one" in main.log_of("matriarch-0"), 90, "it says why it waits")
     assert main.labelled("primary") == []
     main.kubectl("scale", "statefulset/matriarch", "--replicas=3")
     main.wait_whole()
@@ -64,7 +64,7 @@ def test_a_lost_majority_is_recovered_by_one_command(main):
     main.install({"replicas": 3})
     main.wait_whole()
     survivor = main.primary()
-    assert "the majority is not lost" in main.try_matriarch(survivor, "store", "recover", "--force")
+    assert "the store has not lost its quorum" in main.try_matriarch(survivor, "store", "recover", "--force")
     with main.written_to("two volumes of three are lost"):
         lost = sorted(set(main.pods()) - {survivor})
         main.lose_volumes(*lost)

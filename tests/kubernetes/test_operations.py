@@ -39,5 +39,5 @@ def test_a_restore_outlasts_a_pod(kubernetes):
         database.kubectl("delete", "pod", primary)
         other = next(name for name in database.pods() if name != primary)
         until(lambda: primary in database.pods() and "running" in str(database.pods()[primary]["status"].get("containerStatuses")), 90, "it is made anew")
-        assert "The cluster is restored" in database.kubectl("exec", other, "--", "sh", "-c", FINISH)
+        assert "The cluster has been restored" in database.kubectl("exec", other, "--", "sh", "-c", FINISH)
         all_have(database, 1000)

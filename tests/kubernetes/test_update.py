@@ -53,7 +53,7 @@ def test_a_failover_works_while_the_pods_are_mixed(main):
 def test_an_image_without_its_version_stops_at_one_pod(main):
     with main.written_to("an update to an image without PostgreSQL 15 is undone") as writer:
         main.helm("upgrade", "main", CHART, "--reuse-values", f"--set=image={images.CURRENT}")
-        until(lambda: "which this image lacks" in main.log_of("main-2"), 90, "the Pod says why it does not start")
+        until(lambda: "which this image does not contain" in main.log_of("main-2"), 90, "the Pod says why it does not start")
         writer.wait_for_acks(20, 30)
         main.helm("rollback", "main")
         main.kubectl("delete", "pod", "main-2", "--ignore-not-found")

@@ -105,7 +105,7 @@ def test_a_library_that_the_image_lacks_is_not_applied(main):
     with main.written_to("a library that is not there is named, and a rollback follows") as writer:
         good = main.values["config"]
         main.install({"config": {"postgresql": {"parameters": good["postgresql"]["parameters"] | {"shared_preload_libraries": "missing"}}}})
-        until(lambda: "cannot follow the values" in main.try_matriarch(main.primary(), "status"), 180, "status names it")
+        until(lambda: "cannot apply the Helm chart's values" in main.try_matriarch(main.primary(), "status"), 180, "status names it")
         assert "missing" not in main.matriarch(main.primary(), "show-config"), "no member could start again"
         main.install({"config": good})
         main.wait_content()
@@ -113,10 +113,10 @@ def test_a_library_that_the_image_lacks_is_not_applied(main):
 
 
 def test_a_value_that_cannot_be_applied_is_told(main):
-    assert "belongs below `config`" in main.refusal_of({"node": {"bootstrap": {"dcs": {"synchronous_mode": False}}}})
+    assert "put it under `config`" in main.refusal_of({"node": {"bootstrap": {"dcs": {"synchronous_mode": False}}}})
     good = main.values["config"]
     main.install({"config": good | {"loop_wait": "soon"}})
-    until(lambda: "cannot follow the values" in (told := main.try_matriarch("main-0", "status")) and "loop_wait" in told, 60, "status names it")
+    until(lambda: "cannot apply the Helm chart's values" in (told := main.try_matriarch("main-0", "status")) and "loop_wait" in told, 60, "status names it")
     main.install({"config": good})
     main.wait_content()
 
@@ -138,7 +138,7 @@ def test_changed_passwords_break_no_pod(main):
     with main.written_to("three passwords change") as writer:
         before = uids(main), main.primary()
         main.change_secret("passwords", {key: f"new-{key}" for key in ("PATRONI_RESTAPI_PASSWORD", "PATRONI_REPLICATION_PASSWORD", "MATRIARCH_EMBEDDED_SECRET")})
-        until(lambda: all("passwords are those of the Secret" in main.log_of(name) for name in main.pods()), 90, "all have changed")
+        until(lambda: all("passwords from the Secret are now in effect" in main.log_of(name) for name in main.pods()), 90, "all have changed")
     assert writer.errors == [] and (uids(main), main.primary()) == before
     main.install({"secrets": {"superuserPassword": "by-the-values"}})
     until(lambda: main.password() == "by-the-values" and "authentication failed" in former.server(), 60, "the former password is void")
@@ -176,7 +176,7 @@ def test_a_revoked_password_of_the_cluster_is_replaced_by_a_generated_one(main):
     until(lambda: all(main.secret("passwords")[key] not in (before[key], "by hand") for key in keys), 90, "both are generated")
     until(lambda: "authentication failed" not in main.service().server(), 90, "the generated one works")
     assert "authentication failed" in former.server()
-    until(lambda: "Until you change it there" in main.try_matriarch(main.primary(), "status"), 60, "status names the user's Secret")
+    until(lambda: "Until you change it in that Secret" in main.try_matriarch(main.primary(), "status"), 60, "status names the user's Secret")
     main.install({"secrets": {"superuserPassword": "after-the-leak"}})
     until(lambda: main.password() == "after-the-leak", 60, "the user's Secret counts again")
     main.wait_content()

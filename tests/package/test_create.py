@@ -66,7 +66,7 @@ def password_of(host):
 def test_a_second_create_changes_nothing(hosts):
     before = (hosts[0].root / "etc/matriarch/main.yml").read_text()
     said = hosts[0].type("matriarch create 2>&1; echo code $?")
-    assert "is a node of main already. Nothing was changed" in said and "code 0" in said
+    assert "is already a node of main. Nothing was changed" in said and "code 0" in said
     assert (hosts[0].root / "etc/matriarch/main.yml").read_text() == before
 
 
@@ -76,28 +76,28 @@ def test_everybody_on_a_host_may_look(hosts):
     look = "runuser -u nobody -- matriarch"
     assert hosts[0].type(f"{look} list").count("streaming") == 2
     assert hosts[0].type(f"{look} status").startswith("main  OK")
-    assert "run this as root or postgres" in hosts[0].type(f"{look} switchover --force 2>&1", may_fail=True)
+    assert "run this command as root or postgres" in hosts[0].type(f"{look} switchover --force 2>&1", may_fail=True)
     assert 'not of "mian"' in hosts[0].type(f"{look} list mian 2>&1", may_fail=True)
-    assert 'That of this configuration is "main"' in hosts[0].type("matriarch list mian 2>&1", may_fail=True)
+    assert 'The configured cluster is "main"' in hosts[0].type("matriarch list mian 2>&1", may_fail=True)
 
 
 def test_a_token_is_good_for_one_node_of_one_cluster(site, hosts):
     line = hosts[0].type("matriarch invite").strip()
     [fourth] = site.begin("db4")
     shown = fourth.type(f"{line} --dry-run")
-    assert "name: db4" in shown and "made when this is run" in shown
+    assert "name: db4" in shown and "generated when the command runs" in shown
     typed(fourth, f"{line} --witness")
     until(lambda: "witness" in hosts[0].type("matriarch store status", may_fail=True), 30, "the witness is a member")
     assert "password" not in (fourth.root / "etc/matriarch/main.yml").read_text()
     assert fourth.type("matriarch status").startswith("main  OK")
     [fifth] = site.begin("db5")
-    assert "used already, by db4" in fifth.type(f"{line} 2>&1", may_fail=True)
+    assert "already used by db4" in fifth.type(f"{line} 2>&1", may_fail=True)
     assert not list((fifth.root / "etc/matriarch").iterdir())
     # Of another cluster.
     other = next(line for line in fifth.type("matriarch create other").splitlines() if "matriarch join" in line)
     token = other.split("--token ")[1]
     [sixth] = site.begin("db6")
-    assert "is no node of the cluster that gave this token" in sixth.type(f"matriarch join 10.0.0.1 --token {token} 2>&1", may_fail=True)
+    assert "is not a node of the cluster that issued this token" in sixth.type(f"matriarch join 10.0.0.1 --token {token} 2>&1", may_fail=True)
     for host in (fourth, fifth, sixth):
         host.destroy()
 
@@ -108,8 +108,8 @@ def test_a_host_that_is_not_free_is_found_before_the_token_is_used(site, hosts):
     [seventh] = site.begin("db7")
     seventh.ask("CREATE USER somebody")
     for command in (line, "matriarch create"):
-        assert "Debian's cluster 15/main has it" in seventh.type(f"{command} 2>&1", may_fail=True)
-    assert "is no address of this host, which has 10.0.0.7" in seventh.type(f"{line} --address 10.0.0.77 2>&1", may_fail=True)
+        assert "it belongs to the Debian cluster 15/main" in seventh.type(f"{command} 2>&1", may_fail=True)
+    assert "is not an address of this host. Its addresses are: 10.0.0.7" in seventh.type(f"{line} --address 10.0.0.77 2>&1", may_fail=True)
     assert not list((seventh.root / "etc/matriarch").iterdir())
     seventh.type("pg_dropcluster --stop 15 main; install -d /var/lib/postgresql/15/main")  # of root, as a new disk is
     typed(seventh, line)
@@ -121,7 +121,7 @@ def test_a_host_that_is_not_free_is_found_before_the_token_is_used(site, hosts):
 
 def test_certificates_are_renewed_without_a_restart(hosts):
     before = hosts[0].type("cat /etc/matriarch/main/node.crt")
-    assert hosts[0].type("matriarch tls renew").count("until") == 3
+    assert hosts[0].type("matriarch tls renew").count("expires") == 3
     assert hosts[0].type("cat /etc/matriarch/main/node.crt") != before
     shown = "openssl s_client -connect 10.0.0.1:{} {} < /dev/null 2> /dev/null | openssl x509 -noout -serial"
     wanted = hosts[0].type("openssl x509 -noout -serial -in /etc/matriarch/main/node.crt")
@@ -151,7 +151,7 @@ def test_a_renewal_keeps_the_stores_address_and_names_what_it_drops(hosts):
     as_made = host.read(file)
     host.type("matriarch tls renew --tls-name former.example.org && sed -i /former/d /etc/matriarch/main/tls-names")
     host.change(file, (r"(connect_address: \W?)10.0.0.3(:5432|:8008)", r"\g<1>db3\2"))
-    assert "is not for former.example.org. " in host.type("matriarch tls renew 2>&1")
+    assert "is not valid for former.example.org. " in host.type("matriarch tls renew 2>&1")
     assert "IP Address:10.0.0.3" in host.type("openssl x509 -noout -text -in /etc/matriarch/main/node.crt")
     host.write(file, as_made)
 
@@ -172,7 +172,7 @@ def test_a_certificate_by_alter_system_is_named_and_keeps_its_key(hosts):
     host.type("cd /var/lib/postgresql/15/main && cp -p /etc/matriarch/main/node.crt copy.crt")
     host.ask("ALTER SYSTEM SET ssl_cert_file = 'copy.crt'")
     said = host.type("matriarch tls renew 2>&1")
-    assert "ALTER SYSTEM has set ssl_cert_file" in said and said.count("until") == 2
+    assert "ssl_cert_file was set with ALTER SYSTEM" in said and said.count("expires") == 2
     assert "ALTER SYSTEM" in host.type("! matriarch tls renew --new-key 2>&1") and host.read(key) == before
     host.ask("ALTER SYSTEM RESET ssl_cert_file")
     host.type("matriarch tls renew && rm /var/lib/postgresql/15/main/copy.crt")
@@ -206,7 +206,7 @@ def pids_of_postgresql(host):
 
 
 @pytest.mark.parametrize("slip, said", [("chown root: /etc/matriarch/main.yml", "Permission denied"),
-                                        ("echo 'tags: [' >> /etc/matriarch/main.yml", "its file has a mistake"),
+                                        ("echo 'tags: [' >> /etc/matriarch/main.yml", "its configuration file has an error"),
                                         ("chown root: /etc/matriarch/main/node.key", "node.key: Permission denied"),
                                         (EXPIRE, "node.crt has expired"),
                                         ("sed -i 's/^name: .*/name: other/' /etc/matriarch/main.yml", "its name, scope"),
@@ -219,7 +219,7 @@ def test_an_upgrade_ends_no_program_that_would_not_start_again(hosts, slip, said
     host.type(f"cp -a /etc/matriarch /root; {slip}")
     told = host.type("dpkg -i /src/build/packages/matriarch_*.deb 2>&1")
     host.type("cp -a /root/matriarch /etc")
-    assert said in told and "is not on the new programs yet" in told
+    assert said in told and "is still running the old version" in told
     assert host.type(STORE_AND_AGENT) == before
 
 
@@ -230,7 +230,7 @@ def test_an_upgrade_ends_no_store_that_the_majority_needs(hosts):
     until(lambda: "store_voter_silent" in other.type("matriarch status --json", may_fail=True), 20, "its store is missed")
     told = other.type("dpkg -i /src/build/packages/matriarch_*.deb 2>&1")
     standby.type("systemctl start matriarch@main")
-    assert f"would lose its majority, for {standby.name} " in told
+    assert f"would lose its quorum, because there is no response from {standby.name}" in told
     assert other.type(STORE_AND_AGENT) == before
     other.type("matriarch wait --for streaming=all")
 
@@ -246,7 +246,7 @@ def test_an_upgrade_replaces_a_store_that_has_no_leader(hosts):
     after = set(alone.type(STORE_AND_AGENT).split())
     for host in others:
         host.type("systemctl start matriarch@main")
-    assert "is replaced all the same" in told and "does not start" not in told
+    assert "restarting it with the new version anyway" in told and "failed to start" not in told
     assert len(after) == 2 and not after & before
     alone.type("matriarch wait --for streaming=all")
 
@@ -287,9 +287,9 @@ def test_a_new_minor_version_is_taken_into_use(hosts, minor_versions):
     began = hosts[0].type("date -Iseconds").strip()
     assert "done" in hosts[0].type("matriarch rolling-restart --force")
     # Had it been interrupted, it would go on there.
-    assert "every member is done already" in hosts[0].type(f"matriarch rolling-restart --force --since {began}")
+    assert "no member needs a restart" in hosts[0].type(f"matriarch rolling-restart --force --since {began}")
     assert not set(before) & {pids_of_postgresql(host) for host in hosts}
-    assert "every member is done already" in hosts[0].type(f"matriarch upgrade-minor --to {older} --force")
+    assert "no member needs a restart" in hosts[0].type(f"matriarch upgrade-minor --to {older} --force")
     newer = install_postgresql(hosts, "newer")
     if older == newer:
         pytest.skip(f"Debian has one minor version of PostgreSQL 15 today: {newer}")

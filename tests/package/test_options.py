@@ -63,7 +63,7 @@ def test_a_dry_run_leaves_debians_cluster_running(hosts):
 def test_a_running_cluster_with_any_object_is_left_alone(hosts):
     for what, more in (("VIEW one", "AS SELECT 1"), ("SCHEMA one", ""), ("DATABASE one", "")):
         hosts[1].ask(f"CREATE {what} {more}")
-        assert "Debian's cluster 15/main has it" in hosts[1].type("matriarch create 2>&1", may_fail=True)
+        assert "it belongs to the Debian cluster 15/main" in hosts[1].type("matriarch create 2>&1", may_fail=True)
         hosts[1].ask(f"DROP {what}")
 
 
@@ -75,7 +75,7 @@ def test_a_cluster_that_was_used_is_left_alone_whether_crashed_or_stopped(hosts)
     hosts[1].ask("CREATE TABLE kept AS SELECT 42 AS answer")
     for mode in ("immediate", "fast"):
         hosts[1].type(f"pg_ctlcluster 15 main stop -m {mode}; systemctl stop postgresql@15-main")
-        assert "Debian's cluster 15/main has it" in hosts[1].type("matriarch create 2>&1", may_fail=True)
+        assert "it belongs to the Debian cluster 15/main" in hosts[1].type("matriarch create 2>&1", may_fail=True)
         hosts[1].type("pg_ctlcluster 15 main start")
 
 

@@ -39,7 +39,7 @@ def test_a_server_is_taken_over_and_given_back(site, hosts, number, layout):
 
     drop_in = f"/etc/systemd/system/{layout.unit}.d/own.conf"
     host.write(drop_in, '[Service]\nEnvironment="NOTE=two words"\nEnvironmentFile=-/etc/keys\n')
-    assert "gives the server NOTE, /etc/keys," in host.type(f"systemctl daemon-reload; ! {take} 2>&1")
+    assert "sets NOTE, /etc/keys for the server," in host.type(f"systemctl daemon-reload; ! {take} 2>&1")
     host.type(f"rm {drop_in}; systemctl daemon-reload")
 
     stock = (RED_HAT, PGDG)[number]  # hosts that are alike get this directory by default
@@ -53,7 +53,7 @@ def test_a_server_is_taken_over_and_given_back(site, hosts, number, layout):
     until(lambda: host.ask("SELECT current_setting('cluster_name'), pg_is_in_recovery()", may_fail=True) == "main|f", 60, "the node serves after a boot")
     assert host.type(f"systemctl show --value --property=ActiveState {layout.unit}") == "inactive\n"
 
-    assert f"belongs to {layout.unit} again" in host.type("matriarch leave --force")
+    assert f"is managed by {layout.unit} again" in host.type("matriarch leave --force")
     assert host.type(checksums) == before and host.ask("DELETE FROM kept") == "DELETE 1"
     host.type(f"systemctl is-active {layout.unit} && systemctl is-enabled {layout.unit} && systemctl disable --now {layout.unit}")
 

@@ -42,10 +42,10 @@ def test_what_was_there_stays(hosts):
     assert "work_mem: 7MB" in shown and "old_standby" in shown
     assert [shown.lower().count(f" {name}:") for name in ("datestyle", "timezone", "work_mem")] == [1, 1, 1]
     assert "online" in first.type("pg_lsclusters") and not list((first.root / "etc/matriarch").iterdir())
-    assert "belongs to no cluster of Debian's scripts" in first.type("matriarch create --from /var/lib/postgresql 2>&1", may_fail=True)
+    assert "is not the data directory of a Debian cluster" in first.type("matriarch create --from /var/lib/postgresql 2>&1", may_fail=True)
 
     # It can be had back, even where the new node does not come up.
-    first.type(f"matriarch create --from {DATA}; systemctl stop matriarch@main; matriarch leave --force")
+    first.type(f"matriarch create --from {DATA}; systemctl stop matriarch@main; matriarch leave --force --skip-cluster-checks")
     is_as_before(first)
 
     line = next(line for line in first.type(f"matriarch create --from {DATA}").splitlines() if "matriarch join" in line)
@@ -81,7 +81,7 @@ def test_the_last_node_gives_the_server_back(hosts):
     first, second = hosts
     second.type("matriarch leave --force")
     first.type(f"systemctl stop matriarch@main; mv {DATA} /srv/disk; mkdir {DATA}; echo '/srv/disk {DATA} none bind,noauto' >> /etc/fstab")
-    assert f"{DATA} is not mounted" in first.type("matriarch leave --force 2>&1", may_fail=True)
+    assert f"{DATA} is not mounted" in first.type("matriarch leave --force --skip-cluster-checks 2>&1", may_fail=True)
     first.type(f"sed -i /srv.disk/d /etc/fstab; rmdir {DATA}; mv /srv/disk {DATA}; systemctl start matriarch@main")
     until(lambda: first.ask("SELECT pg_is_in_recovery()", may_fail=True) == "f", 60, "it leads again")
     first.type("matriarch leave --force")

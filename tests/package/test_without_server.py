@@ -37,4 +37,4 @@ def test_no_server_is_installed_over_data_or_in_a_dry_run(hosts):
 def test_create_and_join_install_one(hosts):
     said = hosts[1].type(join_lines(hosts[0].type("matriarch create"))[0])
     until(lambda: streams(hosts[0], 1), 30, "the standby streams")
-    assert "finds no primary while db2 leads" in said
+    assert "will find no primary while db2 is the primary" in said

@@ -57,7 +57,7 @@ def test_a_lost_primary_is_replaced_and_returns(hosts, site):
     lost.cut_power()
     hosts[0].type("matriarch wait --for writable --timeout 20s")
     assert lost.name in hosts[0].type(status, may_fail=True)
-    assert f"the host of {lost.name} went silent" in hosts[0].type(events)
+    assert f"the host of {lost.name} became unreachable" in hosts[0].type(events)
     site.boot([lost])
     hosts[0].type(wait)
 

@@ -37,7 +37,7 @@ def test_a_subkey_that_users_do_not_have_signs_nothing(releaser, refusal, tmp_pa
 def test_earlier_packages_are_not_dropped_with_their_index(releaser, refusal, tmp_path):
     (tmp_path / "matriarch.asc").write_text(releaser.gpg("--armor", "--export", releaser.key))
     (tmp_path / "0.0.1").mkdir()
-    assert "InRelease is not as the key has signed it" in refusal(releaser.tag, "--key", releaser.key)
+    assert "InRelease does not match the signed release" in refusal(releaser.tag, "--key", releaser.key)
 
 
 def test_a_directory_with_other_files_is_left_alone(releaser, refusal, tmp_path):
@@ -60,4 +60,4 @@ def test_what_somebody_has_changed_on_the_web_server_is_not_signed(releaser, ref
     (tmp_path / "rpm").mkdir()
     (tmp_path / file).touch()
     (tmp_path / file).write_bytes((tmp_path / file).read_bytes().replace(b"SHA256:", b"SHA257:") + b"\n")
-    assert f"{file} is not as the key has signed it" in refusal(releaser.tag, "--key", releaser.key)
+    assert f"{file} does not match the signed release" in refusal(releaser.tag, "--key", releaser.key)

@@ -173,7 +173,7 @@ class LostLargePackets(Ailment):
 
 
 class HangingReplay(Ailment):
-    TITLE, NAMED, OF = "replay hangs", "stands still|made no progress", ("next",)
+    TITLE, NAMED, OF = "replay hangs", "(is|has) stalled|made no progress", ("next",)
 
     def strike(self):
         self.host.type("pkill -STOP -f 'postgres: .*[s]tartup'", quiet=True)

@@ -76,7 +76,7 @@ def type_command(cluster, host, command, fault=Fault()):
     was_unfinished = bool(cluster.running()) and operation_is_unfinished(cluster)
     if cluster.running() and not was_unfinished:
         cluster.settle()
-    if "go on with `backup setup --repo`" in first.said:
+    if re.search("(continue|go on) with `backup setup --repo`", first.said):  # "go on" up to 0.5.0
         command = f"matriarch backup setup --repo {cluster.repository} --force"
     again = type_once(cluster, host, command, Fault())
     # Going on with a way back that the fault has caused is no late refusal. A kill causes none.

@@ -11,7 +11,8 @@ OWN = ("setting", "login", "file", "mount")  # as on the same member today
 # A promotion skips that many values of a sequence, and a backup does not. That none is given out twice is seen in the sequence's column.
 LOGGED_AHEAD = 32
 
-LOSS = r"\blost\b|\bloses?\b|\bempt(y|ied)\b|\bbegins? anew\b|\bexpire|\bremoved\b|\bdeleted\b|\bgone\b|\breplaced\b"
+LOSS = (r"\blost\b|\bloses?\b|\bempt(y|ied)\b|\bexpire|\bremoved\b|\bdeleted\b|\bgone\b|\breplaced\b"
+        r"|\bmust (then )?be reinitialized\b|\bstart over\b|\bbegins? anew\b")  # the last up to 0.5.0
 # All that excuses a difference: one sentence of the plan has each of the patterns. NAME is the last part of the thing's name.
 ALLOWANCES = {
     ("unlogged table", "emptied"): [r"unlogged|NAME", LOSS],

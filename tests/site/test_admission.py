@@ -51,7 +51,7 @@ def test_a_rejected_host_gets_in_nowhere(cluster, gate, client, address):
 
 def test_pgbouncer_follows_a_group_and_haproxy_is_a_risk(cluster, gate, client):
     with first_line(cluster, "host all +staff 10.0.0.21/32 reject") as said:
-        assert "would not hold at HAProxy" in said and "at PgBouncer" not in said
+        assert "would not be enforced by HAProxy" in said and "enforced by PgBouncer" not in said
         gets_in_by(client, [PROXY], "bob")
         gets_in_by(client, [SERVER, POOLER, PROXY])
         wait_for(cluster, "router_bypasses_hba")

@@ -81,7 +81,7 @@ def test_it_passes_ansible_lint():
 def test_no_cluster_is_made_while_a_member_is_silent(app):
     silent = member(app, "db3")
     silent.type("systemctl stop ssh")
-    assert "there may be one on: db3" in said_by(app, start(app, f"{SET_UP} --limit db1"), exit_code=2)
+    assert "the cluster may already exist on: db3" in said_by(app, start(app, f"{SET_UP} --limit db1"), exit_code=2)
     assert not member(app, "db1").type("ls /etc/matriarch")
     silent.type("systemctl start ssh")
 

@@ -53,7 +53,7 @@ def test_what_sets_something_up_can_be_repeated(cluster, repository):
     assert not has_changed(first, f"create --backup-repo {repository} --failover calm --locale C.UTF-8")
     for other in "create other", "create --port 5433", "create --locale C", "create --failover fast", f"create --from-backup {repository}":
         code, [document] = ask(first, other)
-        assert code == 1 and "this host has a node already" in document["error"]
+        assert code == 1 and "this host already has a node" in document["error"]
     standby = cluster.synchronous_standby()
     standby.type("systemctl disable --now matriarch@main")
     assert has_changed(standby, join)
@@ -88,6 +88,6 @@ def test_every_command_has_a_document_and_a_dry_run_changes_nothing(cluster, rep
 def test_a_cluster_gets_the_locale_and_encoding_that_it_is_given(site):
     [host] = site.begin("db9")
     code, [document] = ask(host, "create --locale C.UTF-8 --encoding LATIN1")
-    assert code == 1 and "initdb refuses" in document["error"] and not host.type("ls /etc/matriarch/*.yml", may_fail=True)
+    assert code == 1 and "initdb rejected" in document["error"] and not host.type("ls /etc/matriarch/*.yml", may_fail=True)
     assert has_changed(host, "create --encoding LATIN1")
     assert host.ask("SELECT pg_encoding_to_char(encoding), datcollate FROM pg_database WHERE datname = 'postgres'") == "LATIN1|C"

@@ -17,7 +17,7 @@ def test_the_readme_works_beside_debians_own_cluster(cluster):
 def test_the_addresses_of_create_and_the_manual_answer(cluster):
     [address] = re.findall(r"https://\S+", cluster.said_by_create)
     assert "<html" in cluster.type(f"curl -sSf --cacert {AUTHORITY} {address}", quiet=True)
-    assert "restapi.authentication in /etc/matriarch/main.yml" in cluster.said_by_create
+    assert "restapi.authentication from /etc/matriarch/main.yml" in cluster.said_by_create
     members, health = (cluster.type(command) for command in blocks("docs/reference/rest.md")[0])
     assert '"db3"' in members and health == "503\n"
 

@@ -17,7 +17,7 @@ def test_no_transaction_fails_while_both_clusters_switch_over_and_the_import_is_
         until(lambda: not causes(old) and new.findings() == {"operation_unfinished"}, 60, lambda: f"nothing is wrong: {causes(old)} {causes(new)}")
 
     old.type("matriarch edit-config --force -s synchronous_mode=false")
-    assert "Set synchronous_mode=true there" in new.type(f"{upgrade.move.start} --full-identity --force 2>&1", may_fail=True)
+    assert "Set synchronous_mode=true in the source cluster" in new.type(f"{upgrade.move.start} --full-identity --force 2>&1", may_fail=True)
     old.type("matriarch edit-config --force -s synchronous_mode=true")
     upgrade.start()
     switch_both_over(old)

@@ -23,7 +23,7 @@ def test_no_transaction_fails_and_the_old_nodes_can_leave(cluster):
     new.heal()
     primary = old.settle()
     for host in sorted(old.hosts, key=lambda host: host is primary):
-        host.type("matriarch leave --force", **old.environment)
+        host.type("matriarch leave --force --skip-cluster-checks", **old.environment)  # of the last two, the standby may have the only vote
     new.settle()
     assert all("new" in host.type("matriarch list") for host in old.hosts), "the one node that is left needs no -c"
     upgrade.routers_lead_to(new)

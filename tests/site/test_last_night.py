@@ -28,7 +28,7 @@ def failover(cluster):
     for host in (bystander, new):
         host.cut_power()
     cluster.site.boot([bystander])
-    return new.name, f"the host of {old.name} went silent, and it was fenced"
+    return new.name, f"the host of {old.name} became unreachable, and it was fenced"
 
 
 def test_one_host_without_a_store_tells_the_failover_and_its_cause(cluster, failover):

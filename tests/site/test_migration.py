@@ -24,7 +24,7 @@ def test_the_check_passes_and_changes_nothing(cluster, writer):
     before = state(cluster)
     for host in cluster.hosts:
         said = host.type(CHECK)
-        assert UNITS[host.name] in said and "Patroni 3.0.2" in said and "pg_clonecluster_patroni comes with Patroni" in said and "rep-pass" not in said
+        assert UNITS[host.name] in said and "Patroni 3.0.2" in said and "pg_clonecluster_patroni is part of Patroni" in said and "rep-pass" not in said
         assert document(host, CHECK)["plan"][-1] == cluster.primary().name
         assert document(host, f"{MOVE} --dry-run")["changed"] is False and document(host, BACK)["changed"] is False
     assert "PATRONI_REPLICATION_PASSWORD" in said
@@ -35,20 +35,20 @@ def test_the_check_passes_and_changes_nothing(cluster, writer):
 def test_what_would_keep_a_standby_from_coming_back_stops_the_move(cluster):
     standby, before = cluster.hosts[1], state(cluster)
     good = standby.read(FILE)
-    for change, named in [(("rep-pass", "wrong"), "to stream"), (("15/bin", "15/gone"), "bin_dir"), (("(?m)^restapi:", "citus: {group: 0}\nrestapi:"), "citus"),
+    for change, named in [(("rep-pass", "wrong"), "for replication"), (("15/bin", "15/gone"), "bin_dir"), (("(?m)^restapi:", "citus: {group: 0}\nrestapi:"), "citus"),
                           (("(?m)^restapi:", f"restapi:\n  verify_client: optional\n  certfile: {CERTIFICATE}\n  cafile: {CERTIFICATE}"), "ctl.certfile")]:
         standby.change(FILE, change)
         assert [remark for remark in document(standby, CHECK)["remarks"] if remark["kind"] == "obstacle" and named in remark["text"]]
         assert named in document(standby, MOVE)["error"]
         standby.write(FILE, good)
-    assert "the primary goes last" in document(cluster.primary(), f"{MOVE} --timeout 2s")["error"]
+    assert "the primary is migrated last" in document(cluster.primary(), f"{MOVE} --timeout 2s")["error"]
     assert state(cluster) == before
 
 
 def test_a_matriarch_that_does_not_start_leaves_patroni_running(cluster):
     standby = cluster.hosts[1]
     standby.type("chmod o-x /usr/bin/matriarch-guardian")
-    assert "runs Patroni again" in document(standby, MOVE)["error"]
+    assert "is running Patroni again" in document(standby, MOVE)["error"]
     standby.type("chmod o+x /usr/bin/matriarch-guardian")
     assert cluster.programs() == ["patroni"] * 3 and "migration" not in standby.type(f"{PATRONICTL} show-config")
 
@@ -84,7 +84,7 @@ def test_a_moved_host_boots_and_keeps_its_replica_method_under_our_names(cluster
 def test_a_patroni_that_does_not_start_leaves_matriarch_running(cluster):
     standby = cluster.standbys()[0]
     standby.type("! dpkg -r matriarch && mv /usr/lib/python3/dist-packages/etcd /root")
-    assert "runs Matriarch again" in document(standby, BACK)["error"]
+    assert "is running Matriarch again" in document(standby, BACK)["error"]
     standby.type("mv /root/etcd /usr/lib/python3/dist-packages")
     assert cluster.programs() == ["matriarch"] * 3 and "migration" not in standby.type("matriarch show-config")
 
@@ -93,7 +93,7 @@ def test_a_process_that_only_calls_itself_patroni_is_not_believed(cluster):
     cluster.app.write("/srv/patroni", "import time; time.sleep(600)")
     cluster.app.write("/srv/c.yml", "scope: other\netcd3: {host: 10.0.0.20:2379}\n")
     cluster.app.type("systemd-run --uid=nobody sh -c 'exec python3 /srv/patroni /srv/c.yml' && sleep 1")
-    assert "Name a file with -c" in document(cluster.app, "matriarch list")["error"]
+    assert "Specify a file with -c" in document(cluster.app, "matriarch list")["error"]
 
 
 def test_doctor_offers_what_the_site_can_have_now(cluster):
@@ -143,7 +143,7 @@ def test_in_a_pause_no_server_is_restarted(cluster, writer):
     primary.type("matriarch pause --wait")
     hook = f"/etc/systemd/system/{UNITS[primary.name]}.service.d/fence.conf"
     primary.write(hook, "[Service]\nExecStopPost=/usr/bin/pkill postgres\n")
-    assert "its stop runs /usr/bin/pkill" in document(primary, f"systemctl daemon-reload; {MOVE}")["error"]
+    assert "stopping the unit runs /usr/bin/pkill" in document(primary, f"systemctl daemon-reload; {MOVE}")["error"]
     primary.type(f"rm {hook}; systemctl daemon-reload")
     for command, program in (MOVE, "matriarch"), (BACK, "patroni"):
         cluster.all_at_once(command)

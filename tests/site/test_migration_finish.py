@@ -37,7 +37,7 @@ def test_doctor_misses_a_unit_that_is_gone(cluster):
     assert not findings(host, "cannot_start")
     host.type(f"mv {file} /root")
     said = until(lambda: findings(host, "cannot_start"), 10, "the next examination")
-    assert said == ["would not come back from a reboot: the file of its unit patroni.service is gone"]
+    assert said == ["would not start after a reboot: the file of its systemd unit patroni.service is missing"]
     host.type(f"mv /root/patroni.service {file}")
 
 
@@ -45,7 +45,7 @@ def test_doctor_names_a_server_that_debian_would_start_too(cluster):
     host, file = cluster.hosts[1], "/etc/postgresql/15/main/start.conf"
     before = host.read(file)
     host.write(file, "# manual\nauto  # since the upgrade\n")
-    until(lambda: any(f"write manual into {file}" in text for text in findings(host, "cannot_start")), 20, "the next examination")
+    until(lambda: any(f'write "manual" into {file}' in text for text in findings(host, "cannot_start")), 20, "the next examination")
     host.write(file, before)
     until(lambda: not findings(host, "cannot_start"), 20, "it is gone")
 
@@ -62,7 +62,7 @@ def test_advice_names_the_unit_that_the_host_has(cluster):
 def test_a_unit_that_does_not_start_leaves_the_former_one_running(cluster):
     standby, broken = cluster.standbys()[0], f"/etc/systemd/system/{UNIT}.service.d/broken.conf"
     standby.write(broken, "[Service]\nExecStartPre=/bin/false\n")
-    assert "runs again" in document(standby, FINISH)["error"]
+    assert "is running again" in document(standby, FINISH)["error"]
     assert cluster.programs() == ["matriarch"] * 3 and "migration" not in standby.type("matriarch show-config")
     assert not standby.type(f"rm {broken}; ls /etc/matriarch")
 

@@ -63,7 +63,7 @@ def ending(cluster):
     """Nobody types anything meanwhile."""
     def has_ended():
         said = cluster.type("matriarch operation", may_fail=True, quiet=True)
-        return re.search(" has (succeeded|failed)", said) and said.strip()
+        return re.match(r"[\w -]+ (succeeded$|failed: )", said) and said.strip()
     said = until(has_ended, 180, lambda: f"it ends:\n{cluster.type('matriarch status', may_fail=True)}")
     cluster.type("matriarch operation follow 2>&1", may_fail=True)
     assert not operation_is_unfinished(cluster)
@@ -77,7 +77,7 @@ def operate(cluster, words, step, loses_host, record_property):
     waited = f"waited: {lose_driver(cluster)}; " if loses_host else ""
     said = ending(cluster)
     record_property(f"{words.split()[0]} without its {'driver' if loses_host else 'command'} from step {step}", waited + said)
-    has_succeeded = "has succeeded" in said
+    has_succeeded = bool(re.fullmatch(r"[\w -]+ succeeded", said))
     assert has_succeeded or loses_host, said
     return has_succeeded, before, (plan if has_succeeded else "") + (f"\n{judge.ANOTHER_PRIMARY_OR_A_CRASH}" if loses_host else "")
 

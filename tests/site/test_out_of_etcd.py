@@ -79,14 +79,14 @@ def test_the_primarys_host_is_lost_in_the_middle(cluster, writer, record_propert
     assert primary.name in cluster.key("leader")
     at = time.time()
     primary.cut_power()
-    until(lambda: "The operation waits for that" in standby.read("/run/move"), 150, lambda: standby.read("/run/move"))
-    assert cluster.settle() is standby and "store move is at 5/5" in cluster.type("matriarch status", may_fail=True)
+    until(lambda: "The operation is waiting. Your options" in standby.read("/run/move"), 150, lambda: standby.read("/run/move"))
+    assert cluster.settle() is standby and "store move is in progress (step 5/5)" in cluster.type("matriarch status", may_fail=True)
     until(lambda: writer.writes_since(time.time() - 2), 30, "writes go on")
     record_property("without a commit, at a ttl of 30 s", f"{writer.longest_stop_since(at):.1f} s")
     assert cluster.heal() is standby
     # The command has ended with what it waited for, so the agents finish the move, and tell of it.
     journal = f"journalctl -u matriarch --since @{at:.0f}"
-    until(lambda: any("The cluster is in embedded" in host.type(journal, quiet=True) for host in cluster.hosts), 60, "the move goes on by itself")
+    until(lambda: any("The cluster now uses embedded" in host.type(journal, quiet=True) for host in cluster.hosts), 60, "the move goes on by itself")
     assert not any(re.search(r"^(etcd|next_store):", host.read(FILE), re.M) for host in cluster.hosts)  # a comment keeps the way back
     assert cluster.type("matriarch store status").count("voter") >= 3
     writer.stop()

@@ -47,9 +47,9 @@ def test_it_refuses_beside_a_router_of_the_release_before(cluster, gate):
     """That has no edition in the list."""
     cluster.type("matriarch edit-config --force -s matriarch.routers.app-haproxy.edition=null")
     for host in (cluster.hosts[0], gate):
-        assert "routers older than 0.4.0: app-haproxy." in refusal(host)
+        assert "routers are older than 0.4.0: app-haproxy." in refusal(host)
     cluster.type("matriarch edit-config --force -s matriarch.routers.app-haproxy.edition=1")
-    assert "routers older than 0.4.0: app-haproxy." in refusal(gate)
+    assert "routers are older than 0.4.0: app-haproxy." in refusal(gate)
     route(gate, cluster, "haproxy")
 
 
@@ -81,11 +81,11 @@ def test_it_installs_where_the_cluster_does_not_answer(cluster):
     first, second, third = cluster.hosts
     first.cut_power()
     second.type("systemctl stop matriarch@main")
-    assert "cannot be asked" in third.type(INSTALL)
+    assert "could not query the cluster" in third.type(INSTALL)
     assert not is_old(third)
 
 
 def test_it_asks_nothing_where_nothing_runs(cluster):
     stopped = cluster.hosts[1]
-    assert "cannot be asked" not in stopped.type(INSTALL)
+    assert "could not query the cluster" not in stopped.type(INSTALL)
     assert not is_old(stopped)

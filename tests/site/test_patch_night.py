@@ -30,7 +30,7 @@ def test_a_drained_host_keeps_the_others_waiting_until_it_ends(cluster):
     standby.type("matriarch drain && matriarch drain")
     assert primary.ask("SHOW synchronous_standby_names") not in ("", standby.name)
     for command in ("drain --dry-run", "drain --timeout 1s", "wait --for protected --timeout 1s"):
-        assert f"{standby.name}: in maintenance" in primary.type(f"matriarch {command} 2>&1", may_fail=True)
+        assert f"{standby.name}: is in maintenance" in primary.type(f"matriarch {command} 2>&1", may_fail=True)
         assert exit_code(primary, f"matriarch {command}") == 4
     standby.type("systemctl restart matriarch@main")
     assert exit_code(primary, "matriarch drain --timeout 4s") == 4, "only a boot ends it"

@@ -26,7 +26,7 @@ def test_both_run_on_one_host_and_a_second_run_changes_nothing(cluster, gate):
 
 def test_a_refused_login_is_not_taken_for_a_missing_library(gate):
     said = gate.type("matriarch -d https://db1:8008 route pgbouncer --pool transaction 2>&1", may_fail=True, PATRONI_CTL_CACERT="/root/authority.crt")
-    assert "PATRONI_CTL_USERNAME" in said and "library" not in said
+    assert "PATRONI_CTL_USERNAME" in said and "matriarch_commits" not in said
 
 
 def test_a_session_keeps_its_state_and_leaves_none(cluster, gate):

@@ -91,14 +91,14 @@ def test_new_hosts_begin_from_the_backup(cluster, object_store, before_the_drop)
     second.type(join_lines(first.type(commands("Restoring after losing all hosts")[0][0], **S3))[0])
     assert first.ask(DIGEST) == second.ask(DIGEST) == digest
     until(lambda: "repo1-s3-bucket" in second.read("/etc/pgbackrest.conf"), 30, "the new member has the repository's configuration")
-    assert "is good" in first.type("matriarch backup verify")
+    assert "passed the restore test" in first.type("matriarch backup verify")
 
 
 def test_a_cluster_has_backups_from_its_start(site, object_store):
     [host] = site.begin("db6")
     object_store.introduce([host])
     host.type("matriarch create fresh --backup-repo s3://backups/fresh", MATRIARCHCTL_BACKUP_PASSPHRASE="secret", **S3)
-    assert "is good" in host.type("matriarch backup verify")
+    assert "passed the restore test" in host.type("matriarch backup verify")
 
 
 def test_a_drill_and_a_successor_have_the_configuration_and_touch_nothing_of_the_other(site):
@@ -125,7 +125,7 @@ def test_a_drill_and_a_successor_have_the_configuration_and_touch_nothing_of_the
     assert spare.ask("DELETE FROM kept") == "DELETE 1" and lost.ask("TABLE kept") == "7"
 
     lost.cut_power()
-    left = new.type("matriarch create --from-backup /mnt/nfs/backups").split("Left to do")[1]
+    left = new.type("matriarch create --from-backup /mnt/nfs/backups").split("Remaining manual steps")[1]
     assert "strict mode" in left and "matriarch route pgbouncer" in left
     assert is_as_the_lost_one(new)
     assert new.ask("SELECT count(*), count(rolpassword) FROM pg_authid WHERE rolname LIKE 'matriarch_pgbouncer_%'") == "1|0"
@@ -141,8 +141,8 @@ def test_recovered_data_outlasts_a_first_start_that_fails(site):
     new.type("mount -t tmpfs -o ro none /var/run/postgresql")
     command = "matriarch create --from-backup /mnt/nfs/backups --port 5440 --data-dir /var/lib/postgresql/recovered"
     said = new.type(f"{command} 2>&1", may_fail=True)
-    assert "/var/run/postgresql" in said and "The recovered data stays" in said
-    assert "has a node already" in new.type(f"{command} --drill 2>&1", may_fail=True)
+    assert "/var/run/postgresql" in said and "The recovered data remains" in said
+    assert "already has a node" in new.type(f"{command} --drill 2>&1", may_fail=True)
     new.type("systemctl stop matriarch@main; umount /var/run/postgresql; rm -r /mnt/nfs/backups/backup/main/2*/bundle")
     assert "matriarch join" in new.type(command)
     assert new.ask("UPDATE kept SET n = 8 WHERE n = 7", PGPORT=5440) == "UPDATE 1"

@@ -79,7 +79,7 @@ def removed(cluster):
     host.type(cluster.type("matriarch invite").strip())
     host.type("matriarch route pgbouncer")
     host.type(f"systemctl disable --now {SERVICE}")
-    until(lambda: "db4 loses" in cluster.type("matriarch member remove db4 --dry-run 2>&1", may_fail=True), 60, "db4 counts as lost")
+    until(lambda: "Removing db4 drops" in cluster.type("matriarch member remove db4 --dry-run 2>&1", may_fail=True), 60, "db4 counts as lost")
     assert "matriarch rotate-secrets" in cluster.type("matriarch member remove db4 --force 2>&1")
     return host
 
@@ -135,7 +135,7 @@ def test_no_old_password_or_key_lets_the_removed_host_in(cluster, removed, app, 
 def test_both_authorities_count_until_the_finish(cluster, removed, app, writer):
     former, both = removed.read(AUTHORITY), cluster.hosts[0].read(AUTHORITY)
     said = cluster.type("matriarch rotate-secrets --finish --force 2>&1; echo code $?")
-    assert "code 1" in said and all(f"the router {name}:" in said for name in ("app-pgbouncer", "app-haproxy"))
+    assert "code 1" in said and all(f"router {name}:" in said for name in ("app-pgbouncer", "app-haproxy"))
     own_login = "head -1 /etc/matriarch-main-pgbouncer/users"
     earlier = app.type(own_login, quiet=True)
     for way in "pgbouncer", "haproxy":
@@ -153,7 +153,7 @@ def test_both_authorities_count_until_the_finish(cluster, removed, app, writer):
         assert node.read(AUTHORITY) == present
         until(lambda: not verifies(app, node, former), 30, f"{node.name} has lost the former authority's signature")
         assert verifies(app, node, both) and verifies(app, node, present)
-    assert "Nothing is left to finish" in cluster.type("matriarch rotate-secrets --finish 2>&1")
+    assert "There is nothing to finish" in cluster.type("matriarch rotate-secrets --finish 2>&1")
     before = cluster.settle()
     cluster.type("matriarch switchover --force")
     assert cluster.settle() is not before
@@ -175,7 +175,7 @@ def test_it_goes_on_when_its_command_and_its_driver_are_killed(cluster, writer):
         now = operation()
         assert now.get("state") != "ended" or not killed_at, now
         return now.get("state") == "running" and sentence in now["steps"][now["step"] - 1] and now
-    for sentence in "give the API a new password", "authority":
+    for sentence in "change the REST API password", "CA":
         now = until(lambda: has_reached(sentence), 120, sentence, every_s=0.02)
         driver = next(host for host in cluster.hosts if host.name == now["driver"])
         driver.type("kill -KILL $(pgrep -f '^/usr/bin/matriarch agent ')")
@@ -194,8 +194,8 @@ def test_a_witness_that_came_before_is_waited_for(cluster, app, writer):
     [witness] = cluster.site.begin("db5")
     witness.type(f"{cluster.type('matriarch invite').strip()} --witness")
     until(lambda: "db5" in cluster.type("matriarch store status"), 60, "the witness is a member of the store")
-    assert "the store of db5" in cluster.type("matriarch rotate-secrets --force 2>&1")
-    assert "the store of db5" in (said := cluster.type("matriarch rotate-secrets --finish --force 2>&1; echo code $?")) and "code 1" in said
+    assert "the store on db5" in cluster.type("matriarch rotate-secrets --force 2>&1")
+    assert "the store on db5" in (said := cluster.type("matriarch rotate-secrets --finish --force 2>&1; echo code $?")) and "code 1" in said
     witness.type("matriarch leave --force")
     witness.type(f"{cluster.type('matriarch invite').strip()} --witness")
     until(lambda: "db5" in cluster.type("matriarch store status"), 60, "the witness is a member again")

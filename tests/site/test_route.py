@@ -82,7 +82,7 @@ def test_no_role_takes_the_place_of_the_console(cluster, gate):
 def test_another_run_mends_what_keeps_it_out(cluster, gate, slip):
     primary = cluster.settle()
     primary.type(f"runuser -u postgres -- psql matriarch_pgbouncer -c '{slip}'")
-    assert "give the role" in route(gate, cluster, "pgbouncer")
+    assert "set up the role" in route(gate, cluster, "pgbouncer")
     admits_a_new_user(primary, gate)
 
 
@@ -90,7 +90,7 @@ def test_status_names_a_pooler_that_has_lost_its_login(cluster, gate):
     """As after a restore to a time before `route`."""
     cluster.settle().ask("DROP ROLE matriarch_pgbouncer_app")
     gate.type(f"systemctl restart {POOLER} {POOLER}-follower")
-    until(lambda: "cannot read the users" in causes(cluster).get("router_not_followed", ""), 30, lambda: causes(cluster))
+    until(lambda: "cannot read or apply the users" in causes(cluster).get("router_not_followed", ""), 30, lambda: causes(cluster))
     assert answer(gate, f"{POOLED} dbname=postgres") == "f", "it knows the last users"
     route(gate, cluster, "pgbouncer")
     wait_for(cluster)
@@ -107,7 +107,7 @@ def test_the_idle_pools_of_many_users_lock_nobody_out(cluster, gate):
 
 def test_another_host_of_the_same_name_takes_nothing_from_it(cluster, gate):
     node = cluster.hosts[1]
-    assert f"app-pgbouncer is the router at {gate.address}" in node.type("matriarch route pgbouncer --name app 2>&1", may_fail=True)
+    assert f"app-pgbouncer is already the name of the router at {gate.address}" in node.type("matriarch route pgbouncer --name app 2>&1", may_fail=True)
     assert json.loads(route(gate, cluster, "pgbouncer --json --dry-run"))["changes"] == []
 
 
@@ -119,7 +119,7 @@ def test_haproxy_that_reaches_no_primary_is_no_success(cluster, gate):
     gate.type("ip rule add dport 5432 blackhole")
     said = route(gate, cluster, "haproxy 2>&1", may_fail=True)
     gate.type("ip rule del dport 5432 blackhole")
-    assert "leads to no primary" in said and "-haproxy" not in cluster.type("matriarch show-config")
+    assert "could not reach a primary through port" in said and "-haproxy" not in cluster.type("matriarch show-config")
 
 
 def test_haproxy_leads_to_the_primary_and_to_a_standby(cluster, gate):
@@ -178,7 +178,7 @@ def test_status_names_a_router_that_is_not_followed_and_then_astray(cluster, gat
     cluster.type("matriarch switchover --force")
     cluster.settle()
     assert answer(gate, "host=app port=6432 user=app password=secret dbname=postgres") == "t"
-    until(lambda: "6432 leads to" in causes(cluster).get("router_astray", ""), 30, lambda: causes(cluster))
+    until(lambda: "6432 routes to" in causes(cluster).get("router_astray", ""), 30, lambda: causes(cluster))
     route(gate, cluster, "pgbouncer")
     wait_for(cluster)
     gate.type("systemctl stop matriarch-main-haproxy")
@@ -188,7 +188,7 @@ def test_status_names_a_router_that_is_not_followed_and_then_astray(cluster, gat
 
 
 def test_a_router_is_followed_again_when_the_package_is_back(cluster, gate):
-    assert f"{POOLER}.service goes on, but" in gate.type("dpkg --remove matriarch 2>&1")
+    assert f"{POOLER}.service keeps running, but" in gate.type("dpkg --remove matriarch 2>&1")
     cluster.type("matriarch switchover --force")
     cluster.settle()
     gate.type("dpkg --install /src/build/packages/matriarch_*.deb")
@@ -199,7 +199,7 @@ def test_a_router_is_followed_again_when_the_package_is_back(cluster, gate):
 def test_a_node_that_the_removal_has_stopped_is_named_when_the_package_is_back(cluster):
     standby = cluster.synchronous_standby()
     said = standby.type("dpkg --remove matriarch && dpkg --install /src/build/packages/matriarch_*.deb 2>&1")
-    standby.type(said.partition("To start it: ")[2].splitlines()[0])
+    standby.type(said.partition("To start it, run: ")[2].splitlines()[0])
     wait_for(cluster)
 
 
@@ -207,13 +207,13 @@ def test_a_member_that_was_down_is_named(cluster, gate):
     primary = cluster.settle()
     absent = next(host for host in cluster.hosts[1:] if host is not primary)
     absent.type("systemctl stop matriarch@main")
-    assert f"{absent.name} does not run" in route(gate, cluster, "pgbouncer --remove 2>&1")
+    assert f"{absent.name} is not running" in route(gate, cluster, "pgbouncer --remove 2>&1")
     absent.type("systemctl start matriarch@main")
     cluster.settle()
     route(gate, cluster, "pgbouncer --remove")
     assert "pgbouncer" not in absent.read("/etc/matriarch/main.yml") + cluster.type("matriarch show-config")
     absent.type("systemctl stop matriarch@main")
-    assert f"{absent.name} does not run" in route(gate, cluster, "pgbouncer 2>&1")
+    assert f"{absent.name} is not running" in route(gate, cluster, "pgbouncer 2>&1")
     absent.type("systemctl start matriarch@main")
     until(lambda: "lacks app-pgbouncer" in causes(cluster).get("router_astray", ""), 40, lambda: causes(cluster))
     route(gate, cluster, "pgbouncer")
@@ -233,7 +233,7 @@ def test_clients_from_before_a_reload_of_haproxy_are_freed(cluster, gate):
 
 
 def test_a_running_cluster_gets_a_virtual_ip(cluster, gate):
-    assert "another host answers" in cluster.type(f"matriarch route vip {gate.address} 2>&1", may_fail=True)
+    assert "is in use by another host" in cluster.type(f"matriarch route vip {gate.address} 2>&1", may_fail=True)
     add_virtual_ip(cluster)
     assert "Nothing to change" in cluster.type(f"matriarch route vip {VIP}")
     dsn = cluster.type("matriarch dsn --for app").strip()
@@ -254,8 +254,8 @@ def test_remove_leaves_nothing_to_watch(cluster, gate):
 def test_create_and_join_bring_the_virtual_ip_along(site):
     site.clear()
     first, second = site.begin("db1", "db2")
-    assert "no free address in a network of this host" in first.type("matriarch create --vip 192.0.2.1 2>&1", may_fail=True)
-    assert "another host answers" in first.type(f"matriarch create --vip {second.address} 2>&1", may_fail=True)
+    assert "not an unused address in one of this host's subnets" in first.type("matriarch create --vip 192.0.2.1 2>&1", may_fail=True)
+    assert "is in use by another host" in first.type(f"matriarch create --vip {second.address} 2>&1", may_fail=True)
     second.type(join_lines(first.type(f"matriarch create --vip {VIP}"))[0])
     until(lambda: streams(first, 1) and "Sync Standby" in first.type("matriarch list"), 30, "the standby streams")
     first.ask("CREATE USER app PASSWORD 'secret'")

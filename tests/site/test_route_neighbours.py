@@ -187,7 +187,7 @@ def test_users_that_do_not_reach_pgbouncer_are_named(cluster, gate, trouble, men
     gate.type(trouble)
     cluster.settle().ask("DROP USER IF EXISTS newcomer; CREATE USER newcomer PASSWORD 'secret'")
     try:
-        until(lambda: "learns of no change" in causes(cluster).get("router_not_followed", ""), 30, lambda: causes(cluster))
+        until(lambda: "misses changes to them" in causes(cluster).get("router_not_followed", ""), 30, lambda: causes(cluster))
     finally:
         gate.type(mend)
     until(lambda: answer(gate, f"{POOLED} user=newcomer dbname=postgres") == "f", 30, "the new user gets in")

@@ -53,7 +53,7 @@ def test_route_names_whom_it_would_exclude_and_keeps_the_pool(cluster, gate, str
     until(lambda: "10.0.0.21" in gate.type("ss -tn sport :6432"), 10, "it is in")
     said = route(gate, cluster, "pgbouncer 2>&1", may_fail=True, answers="n\n")
     assert "10.0.0.21, which is connected now" in said and "nothing was changed" in said and answer(stranger, DSN) == "f"
-    assert "until you have chosen" in route(gate, cluster, "pgbouncer 2>&1", answers="y\n")
+    assert "reports RISK until you fix this" in route(gate, cluster, "pgbouncer 2>&1", answers="y\n")
     route(gate, cluster, "haproxy --force")
     assert "f" not in [answer(stranger, f"{DSN} port={port}") for port in (6432, 5000)]
     assert [way.get("pool") for way in json.loads(cluster.type("matriarch route --json"))["ways_in"] if way["port"] == 6432] == ["transaction"]

@@ -24,8 +24,8 @@ def sites(site):
 
 
 def test_each_site_shows_the_other(sites):
-    assert "the other site, led by db4, is" in promise(sites.first[0])["text"]
-    assert "at the other site. This one is" in promise(sites.second[0])["text"]
+    assert "the other site (standby leader db4) is" in promise(sites.first[0])["text"]
+    assert "at the other site. This site is" in promise(sites.second[0])["text"]
     assert not causes(sites.first[0]) and not causes(sites.second[0]), sites.screens()
 
 
@@ -111,7 +111,7 @@ def test_the_first_site_is_lost_and_comes_back(sites):
     assert any(said) and "ready to accept connections" not in "".join(said)
     until(lambda: "Leader" in sites.first[0].type("matriarch list"), 60, sites.screens)
     said = sites.first[0].type(FOLLOW, "y\n", limit_s=300)
-    assert int(re.search(r"Only this site has (\d+) commits", said)[1]) >= 3 and "WAL is kept" in said
+    assert int(re.search(r"Only this site has (\d+) commits", said)[1]) >= 3 and "WAL is saved" in said
     assert sites.settle() is promoted
     assert {host.ask("SELECT string_agg(name, ' ' ORDER BY name) FROM fates") for host in sites.hosts} == {"arrived later"}
 
@@ -160,7 +160,7 @@ def test_commits_from_before_an_upgrade_of_the_other_site_are_kept(sites):
     until(lambda: "Sync Standby" in primary.type("matriarch list"), 60, sites.screens)
     primary.ask(FOR_OLDER_MINOR_VERSION, quiet=True)
     primary.type("matriarch upgrade-major --to 18", "y\n", limit_s=400)
-    places = dict(re.findall(r"The former data of (\w+) is in (\S+)", sites.second[0].type(FOLLOW, "y\n", limit_s=400)))
+    places = dict(re.findall(r"The previous data of (\w+) is in (\S+)", sites.second[0].type(FOLLOW, "y\n", limit_s=400)))
     assert len(places) == 3 and stale.type(f"grep -rl 'only in 17' {places[stale.name]}/base")
     sites.settle()
 
@@ -168,7 +168,7 @@ def test_commits_from_before_an_upgrade_of_the_other_site_are_kept(sites):
 def test_a_site_is_forgotten(sites):
     primary = sites.settle()
     following = sites.other_than(sites.site_of(primary))
-    assert "Run this there first" in following[0].type("matriarch site forget --force 2>&1", may_fail=True)
+    assert "Run `site forget` there first" in following[0].type("matriarch site forget --force 2>&1", may_fail=True)
     for host in following:
         host.cut_power()
     primary.type("matriarch site forget", "y\n")

@@ -352,7 +352,7 @@ class LibraryOfOneVersion(Trait):
         libraries = cluster.site.shared / f"postgresql-{cluster.version}/usr/lib/postgresql/{cluster.version}/lib"
         shutil.copy(libraries / "auto_explain.so", libraries / f"{name}.so")
         cluster.change({"postgresql": {"parameters": {"shared_preload_libraries": name}}})
-        outcome = story.type("upgrade-major --rollback --force")
+        outcome = story.roll_back_to_kept_standby()
         assert not outcome.has_succeeded and name in outcome.said
         cluster.change({"postgresql": {"parameters": {"shared_preload_libraries": before}}})
 

@@ -59,9 +59,14 @@ def test_a_commit_on_a_replaced_primary_is_found():
 
 def test_the_figures_of_promises_are_read_from_their_sentences():
     status = Status({"verdict": "ok", "promises": [
-        {"name": "failover", "state": "kept", "text": "after 1.3 s of silence"},
+        {"name": "failover", "state": "kept", "text": "ready: db2; fast failover after 1.3 s without a reply"},
         {"name": "commits", "state": "not_asked", "text": "asynchronous: a failover may lose what the new primary has not received, at most 1 MB"}]})
     assert (status.keeps("failover"), status.keeps("commits"), status.failover_s, status.most_bytes_lost) == (True, False, 1.3, 2**20)
+
+
+@pytest.mark.parametrize("text", ["waits for the lease to expire, ttl 30 s", "only after the lease expires (ttl 30 s), because", "after the ttl of 30 s"])
+def test_without_fast_failover_the_time_is_the_ttl(text):
+    assert Status({"promises": [{"name": "failover", "state": "kept", "text": f"ready: db2; {text}"}]}).failover_s == 30
 
 
 @pytest.mark.parametrize("text, said", [
@@ -100,7 +105,8 @@ def test_a_hand_does_not_hide_a_command_that_fails_to_help(monkeypatch):
 
 @pytest.mark.parametrize("text, announces", [
     ("may lose 16 kB", True), ("may lose 0 B or more", True), ("All that was committed since is lost.", True),
-    ("may lose 0 B", False), ("no confirmed commit is lost", False), ("db3 is lost, and is left out", False)])
+    ("Everything committed since then will be lost.", True), ("db3 is down, and will be skipped", False),
+    ("may lose 0 B", False), ("no acknowledged commit is lost", False), ("db3 is lost, and is left out", False)])
 def test_only_an_announced_loss_excuses_one(text, announces):
     assert bool(advice.ANNOUNCES_LOSS.search(text)) == announces
 

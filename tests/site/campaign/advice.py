@@ -10,10 +10,11 @@ READING_S = 5  # an operator does not act on what is gone in a moment
 EFFECT_S = 75  # until a step is repeated
 DOUBT_S = 30  # until a step that has a condition is taken, for lack of another
 STUCK_S = 100
-CONDITION = re.compile(r"^(only )?if |^once |^after ")
-NEVER_TRUE = re.compile(r"for good|not wanted")  # in a story, all hosts and consumers come back
+# These also match the wording of releases up to 0.5.0, for --earlier.
+CONDITION = re.compile(r"^(only )?if |^once |^after |^first copy out ")
+NEVER_TRUE = re.compile(r"permanently|want to cancel|for good|not wanted")  # in a story, all hosts and consumers come back
 NAMES_A_LINE = re.compile(r"error: /etc/matriarch/\S+:\d+: ")
-ANNOUNCES_LOSS = re.compile(r"\bmay lose\b(?! (up to )?0 B(?! or more))|\bare lost\b|\bsince is lost\b")
+ANNOUNCES_LOSS = re.compile(r"\bmay lose\b(?! (up to )?0 B(?! or more))|\bwill be lost\b|\bare lost\b|\bsince is lost\b")
 
 
 class Operator:

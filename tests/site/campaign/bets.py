@@ -4,7 +4,7 @@ import time
 from manual import within
 
 from campaign.stage import Finding
-from campaign.status import HARMED_CONSUMERS
+from campaign.status import HARMED_CONSUMERS, WRITES_CONTINUE
 
 # A member repeats its own trials once a minute, so `status` may be that late.
 NOTICES_S = 75
@@ -27,9 +27,9 @@ def outlast_loss_of(scene, host):
     said = outlook.get("writes", "")
     successors = [row["name"] for row in outlook.get("members", ()) if row["leads"]]
     is_primary = host.name == scene.before.leader
-    if not scene.covers("writes") or not (said.startswith("writes go on") or is_primary and scene.covers("failover") and said.startswith("no writes") and successors):
+    if not scene.covers("writes") or not (said.startswith(WRITES_CONTINUE) or is_primary and scene.covers("failover") and said.startswith("no writes") and successors):
         return
-    named = scene.before.failover_s + 15 * ("15 s more" in said) if is_primary else BRIEF_S
+    named = scene.before.failover_s + 15 * ("plus 15 s" in said or "15 s more" in said) if is_primary else BRIEF_S
     if not within(named + SLACK_S, lambda: writes_since(residents.direct, lost_at + 0.5), every_s=0.2):
         late = within(RETURNS_S, lambda: writes_since(residents.direct, lost_at + 0.5), every_s=0.2)
         raise Finding("writes return late" if late else "writes do not return",

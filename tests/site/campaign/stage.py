@@ -175,6 +175,10 @@ class Stage:
         rows = [row for row in self.table if f"{command} ".startswith(f"matriarch {row['name']} ")]
         return max(rows, key=lambda row: len(row["name"]), default=None)
 
+    def option(self, command, name, earlier=""):
+        """That option of the command, or `earlier` for a program that does not have it yet."""
+        return name if name in json.dumps(self.row_of(f"matriarch {command}")) else earlier
+
     def type(self, host, command, answers="y\n" * 4):
         """As root, who answers yes. A host that goes down meanwhile ends the command."""
         print(f"{time.strftime('%T')} {host.name}# {command}", flush=True)

@@ -3,6 +3,7 @@ import re
 from typing import NamedTuple
 
 UNITS = {"B": 1, "kB": 2**10, "MB": 2**20, "GB": 2**30}
+WRITES_CONTINUE = ("writes continue", "writes go on")  # as `what-if` says it now, and up to 0.5.0
 HARMED_CONSUMERS = {"slot_lost", "slot_dropped", "consumer_ahead"}  # checks that stay until a consumer has begun anew
 TTL_S = 12  # as `create` sets it
 
@@ -56,7 +57,7 @@ class Status:
     @property
     def failover_s(self):
         """After how long a lost primary is said to be replaced."""
-        named = re.search(r"after (?:the ttl of )?([\d.]+) s", self.sentence("failover"))
+        named = re.search(r"(?:after|ttl|ttl of) ([\d.]+) s", self.sentence("failover"))
         return float(named[1]) if named else TTL_S
 
     @property

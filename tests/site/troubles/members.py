@@ -1,4 +1,6 @@
 """Hosts that are lost, removed and replaced."""
+import re
+
 from manual import until
 
 from troubles import DATA, NOT_AT_A_SITE, SERVICE, trouble
@@ -27,8 +29,8 @@ def removed_host_boots(scene):
     scene.follow(found["member_lost"], step=1)
     scene.cluster.site.boot([host])
     until(lambda: "failed" in host.type(f"systemctl is-active {SERVICE}", may_fail=True, quiet=True), 60, "its service has given up")
-    assert host.journal().count("and stays off") == 1
-    host.type("matriarch leave --force")
+    assert len(re.findall("and will (not start|stay stopped)", host.journal())) == 1  # said by the agent, or by the store
+    host.type("matriarch leave --force --skip-cluster-checks")
     join_anew(scene, host)
 
 
@@ -37,14 +39,14 @@ def host_replaced(scene):
     host = scene.standby
 
     def lose():
-        host.type(f"systemctl stop {SERVICE} && matriarch leave --force")
+        host.type(f"systemctl stop {SERVICE} && matriarch leave --force --skip-cluster-checks")
 
     lose()
     yield
-    assert f"the lost {host.name}" in join_anew(scene, host, f"--name spare --replace {host.name}")
+    assert f"the lost member {host.name}" in join_anew(scene, host, f"--name spare --replace {host.name}")
     scene.primary.type("matriarch wait --for verdict=ok")
     lose()
-    assert "the lost spare" in join_anew(scene, host, "--name spare --replace")
+    assert "the lost member spare" in join_anew(scene, host, "--name spare --replace")
     scene.primary.type("matriarch wait --for verdict=ok")
     host.type("matriarch leave --force")  # leaves no row
     join_anew(scene, host)

@@ -9,6 +9,7 @@ from campaign.acts import ANY, MEMBERS, STANDBYS, Kind, act
 from campaign.acts.faults import has_router, shut_down, struck
 from campaign.scene import Refused
 from campaign.stage import FILE, SERVICE, Finding, Remedy
+from campaign.status import WRITES_CONTINUE
 
 OF_THE_HOST = ("Tablespace", "Mount", "KeyOfRoot", "OwnFiles", "AlteredSystem", "BaseConfiguration", "ForeignConfiguration", "RemovedLogins")
 
@@ -24,7 +25,7 @@ def has_embedded_store(layout):
 
 def without(scene, host):
     """That standby is about to be away: commits may have to wait for it."""
-    if not scene.stage.ask(f"what-if {host.name}=down").get("writes", "").startswith("writes go on"):
+    if not scene.stage.ask(f"what-if {host.name}=down").get("writes", "").startswith(WRITES_CONTINUE):
         scene.void("writes")
 
 
@@ -228,7 +229,7 @@ def move_store(scene, via):
 @act(Kind.COMMAND, 0.7, ("store snapshot", "store restore"), needs=has_embedded_store, needs_ok=True)
 def snapshot_and_restore_store(scene):
     host = scene.stage.well_member()
-    scene.type("matriarch store snapshot /root/keys --force", host)
+    scene.type("matriarch store snapshot /root/keys " + scene.stage.option("store snapshot", "--overwrite", earlier="--force"), host)
     scene.type("matriarch store restore /root/keys --force", host)
 
 
@@ -270,7 +271,7 @@ def rebuild_member(scene, on, how):
     if how != "leave":
         scene.type(f"systemctl stop {SERVICE}", on)
     with struck(scene, on):
-        scene.type("matriarch leave --force", on)
+        scene.type("matriarch leave --force " + scene.stage.option("leave", "--skip-cluster-checks") * (how != "leave"), on)
         if how == "remove":
             within(40, lambda: scene.stage.type(scene.stage.well_member(), f"matriarch member remove {on.name} --force").code == 0, every_s=3)
         scene.by_hand(on, f"rm -rf {scene.cluster.data}")

@@ -135,7 +135,7 @@ class Operations:
         if not outcome.has_succeeded:
             self.told[-1] += f" REFUSED ({outcome.last_words[-160:]})"
             self.stage.tally.refusals[words.split(" --")[0]] += 1
-            if not str(fault) and self.scene.before.keeps("restore") and re.search("the archive (ends|lacks|has no)", outcome.said):
+            if not str(fault) and self.scene.before.keeps("restore") and re.search("the (WAL )?archive (ends|is missing|lacks|has no)", outcome.said):
                 raise Finding("what was promised cannot be restored", outcome.last_words)
             assert not outcome.has_stopped_a_server, f"`{words}` has failed after it had stopped a server: {outcome.last_words}"
         return outcome
@@ -206,7 +206,7 @@ class Operations:
         # The plan says so only of a copy that cannot come from the repository.
         has_no_backup = isinstance(fault, (faults.RepositoryAway, faults.LostWal)) or not self.before.shared["backup"]
         has_no_backup |= self.cluster.version != self.version and any(isinstance(trait, traits.TablespaceInDataDirectory) for trait in self.traits)
-        is_copied = has_no_backup and "the copy has the primary's" in outcome.plan
+        is_copied = has_no_backup and re.search("(the member gets|the copy has) the primary's", outcome.plan)
         self.hear_judge_at_end(outcome, f"{standby.name} {judge.COPY_OF_PRIMARY}" if is_copied else "")
 
     def restore(self):
@@ -313,7 +313,7 @@ class Operations:
             until(lambda: self.cluster.archived(segment), 60, f"the repository gets {segment}")
             self.convict(judge.differences_of_repositories(self.before.shared, inventory.of_repositories(self.cluster.site), int(segment[:8], 16)))
             [third] = self.cluster.site.begin(ANOTHER_SPARE)
-            assert "still answers" in self.type(f"create main --from-backup {self.cluster.repository} --dry-run", host=third).said
+            assert re.search("is still responding|still answers", self.type(f"create main --from-backup {self.cluster.repository} --dry-run", host=third).said)
 
     def prepare_upgrade(self):
         """Returns the next version. A cluster of the newest version has nothing to do."""
@@ -339,6 +339,9 @@ class Operations:
         self.plans = re.sub(r".*rollback.*", "", self.plans)
         self.hear_judge_at_end(replace(outcome, plan=re.sub(r".*rollback.*", "", outcome.plan)), finish)
 
+    def roll_back_to_kept_standby(self):
+        return self.type("upgrade-major --rollback --force " + self.stage.option("upgrade-major", "--accept-loss"))
+
     def upgrade_major_and_roll_back(self):
         version, began = self.cluster.version, time.time()
         outcome = upgraded = self.upgrade(f"--keep-back {self.any_standby().name}")
@@ -348,7 +351,7 @@ class Operations:
             sql(primary, "INSERT INTO customers (name) VALUES ('only in the new version')", "shop")
             for trait in self.traits:
                 trait.before_way_back(self)
-            outcome = self.type("upgrade-major --rollback --force")
+            outcome = self.roll_back_to_kept_standby()
             assert outcome.has_succeeded, f"the way back that was promised is refused: {outcome.last_words}"
             self.cluster.version, self.scene.lost_since = version, began
         self.hear_judge_at_end(outcome, upgraded.plan)
@@ -385,7 +388,7 @@ class Operations:
             try:
                 move.insist(command, loses if number == struck else None, step)
             except AssertionError as failure:
-                if "cannot be restored here" not in str(failure):  # the check restores no schema, as the manual says
+                if not re.search("could not restore the schema of|cannot be restored here", str(failure)):  # the check restores no schema, as the manual says
                     raise
                 self.stage.tally.refusals["import start"] += 1
                 move.insist("matriarch import back")

@@ -1,6 +1,6 @@
 ---
 # Loops go over numbers: Ansible prints their items, and these may hold secrets.
-- name: Configure by one node
+- name: Configure the cluster through one node
   vars:
     matriarch_on: "{{ matriarch_speaker }}"
   block:
@@ -23,14 +23,14 @@
         matriarch_words: [hba, list]
       when: matriarch_hba | length > 0
 
-    - name: Keep its lines
+    - name: Save the current pg_hba lines
       ansible.builtin.set_fact:
         matriarch_present: "{{ matriarch_document.lists | map(attribute='lines') | flatten | map('split') | list }}"
       no_log: true
       when: matriarch_hba | length > 0
 
-    # The first line that matches counts, and that of `create` matches everybody. In their order, since each counts at once.
-    - name: Add lines to pg_hba, each before the next one that is there
+    # The first matching line applies, and the default line matches every user. Lines are added in order, because each takes effect at once.
+    - name: Add lines to pg_hba in the given order
       ansible.builtin.include_tasks: run.yml
       vars:
         matriarch_stock: hostssl all all all scram-sha-256
@@ -46,7 +46,7 @@
         matriarch_done_if: there is no such line
       loop: "{{ range(matriarch_hba_absent | length) | list }}"
 
-    - name: Make users and databases
+    - name: Create users and databases
       ansible.builtin.include_tasks: users.yml
       when: (matriarch_users + matriarch_databases) | length > 0
 

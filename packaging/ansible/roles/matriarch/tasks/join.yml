@@ -1,5 +1,5 @@
 ---
-- name: Ask for a token
+- name: Request a join token
   ansible.builtin.include_tasks: run.yml
   vars:
     matriarch_on: "{{ matriarch_speaker }}"
@@ -7,7 +7,7 @@
     matriarch_retries: 12
 
 # matriarch join ADDRESS --token TOKEN
-- name: Keep the invitation
+- name: Save the join command
   ansible.builtin.set_fact:
     matriarch_invitation: "{{ matriarch_document['join'].split() }}"
   no_log: true

@@ -8,14 +8,15 @@
       - matriarch_users[item].password | string is not match('(md5[0-9a-f]{32})?$')
       - matriarch_users[item].name is not match('(postgres|replicator|rewinder|matriarch|matriarch_.*)$')
     fail_msg: >-
-      {{ matriarch_users[item].name }} needs a password, in quotes and no MD5 hash. It takes no other keys, and cannot be one of the cluster's own users
+      Invalid entry in matriarch_users: {{ matriarch_users[item].name }} needs a password, which must be a quoted string and not an MD5 hash.
+      Only the keys name and password are allowed, and the name must not be that of one of the cluster's internal roles.
     quiet: true
   loop: "{{ range(matriarch_users | length) | list }}"
 
 - name: Check the databases
   ansible.builtin.assert:
     that: item.keys() | difference(['name', 'owner']) | length == 0
-    fail_msg: A database has only a name and an owner
+    fail_msg: An entry in matriarch_databases may have only the keys name and owner.
     quiet: true
   loop: "{{ matriarch_databases }}"
 
@@ -25,7 +26,7 @@
 - name: Set up the cluster
   when: not ansible_check_mode
   block:
-    - name: Make the nodes
+    - name: Set up the nodes
       ansible.builtin.import_tasks: nodes.yml
 
     - name: Configure the cluster

@@ -1,5 +1,5 @@
 ---
-- name: Update the lists of packages
+- name: Update the package lists
   ansible.builtin.apt:
     update_cache: true
     cache_valid_time: 3600
@@ -25,7 +25,7 @@
   when: matriarch_package.endswith('.deb')
 
 # One host at a time: in an upgrade each replaces its part of the store.
-- name: Install that package
+- name: Install the copied package
   ansible.builtin.apt:
     deb: /var/cache/apt/matriarch.deb
     install_recommends: false

@@ -1,11 +1,11 @@
 ---
-- name: Update the lists of packages
+- name: Update the package lists
   ansible.builtin.apt:
     update_cache: true
   changed_when: false
   when: matriarch_update_cache | bool
 
-- name: Wait until this host may go down
+- name: Drain this host
   ansible.builtin.command: matriarch drain
   changed_when: true
 
@@ -17,8 +17,8 @@
   ansible.builtin.reboot:
   when: matriarch_reboot | bool
 
-# A member does that by itself when its host has booted.
-- name: Take part again
+# A member ends its drain automatically after a reboot.
+- name: End the drain
   ansible.builtin.command: matriarch drain --end
   register: matriarch_ended
   until: matriarch_ended.rc == 0

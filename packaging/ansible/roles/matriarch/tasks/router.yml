@@ -1,5 +1,5 @@
 ---
-- name: Read how a node is reached
+- name: Read a node's API address, credentials and CA certificate
   ansible.builtin.slurp:
     src: /etc/matriarch/{{ matriarch_cluster }}{{ item }}
   delegate_to: "{{ matriarch_speaker }}"
@@ -7,7 +7,7 @@
   register: matriarch_read
   no_log: true
 
-- name: Trust the cluster's authority
+- name: Install the cluster's CA certificate
   ansible.builtin.copy:
     content: "{{ matriarch_read.results[1].content | b64decode }}"
     dest: /etc/matriarch/{{ matriarch_cluster }}-authority.crt

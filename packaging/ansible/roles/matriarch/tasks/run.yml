@@ -22,14 +22,14 @@
   no_log: true
 
 # Matriarch keeps secrets out of its messages.
-- name: Say why it has failed
+- name: Report the command's error
   ansible.builtin.fail:
-    msg: "matriarch {{ matriarch_words[0] }}: {{ matriarch_ran.stderr | default('it could not be run') }}"
+    msg: "matriarch {{ matriarch_words[0] }}: {{ matriarch_ran.stderr | default('the command could not be run') }}"
   when:
     - matriarch_ran.rc | default(1) != 0
     - matriarch_done_if is not defined or matriarch_done_if not in matriarch_ran.stderr | default('')
 
-- name: Keep its document
+- name: Save the command's JSON output
   ansible.builtin.set_fact:
     matriarch_document: "{{ matriarch_ran.stdout | from_json }}"
   no_log: true

@@ -1,5 +1,5 @@
 ---
-- name: Work on the primary
+- name: Manage users and databases on the primary
   vars:
     matriarch_psql: [runuser, -u, postgres, --, psql, -XqAt, -v, ON_ERROR_STOP=1, -p, "{{ matriarch_port }}"]
     matriarch_primary: "{{ (matriarch_roles.results | selectattr('stdout', 'defined') | selectattr('stdout', 'eq', 'f') | first).item }}"
@@ -13,7 +13,7 @@
       changed_when: false
       failed_when: false
 
-    - name: Read the hashes of the passwords
+    - name: Read the password hashes
       ansible.builtin.command:
         argv: "{{ matriarch_psql + ['-c', 'SELECT json_object_agg(rolname, rolpassword) FROM pg_authid'] }}"
       delegate_to: "{{ matriarch_primary }}"
@@ -22,7 +22,7 @@
       no_log: true
 
     # Only a hash leaves the controller.
-    - name: Make users, and set their passwords
+    - name: Create users, and set their passwords
       vars:
         matriarch_user: "{{ matriarch_users[item] }}"
         matriarch_had: "{{ (matriarch_hashes.stdout | from_json).get(matriarch_user.name) }}"
@@ -37,7 +37,7 @@
       changed_when: true
       no_log: true
 
-    - name: Make databases
+    - name: Create databases
       ansible.builtin.command:
         argv: "{{ matriarch_psql + ['-v', 'name=' + item.name, '-v', 'owner=' + item.owner | default('postgres')] }}"
         stdin: |
