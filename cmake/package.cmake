@@ -14,9 +14,9 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 
 set(CPACK_DEBIAN_MATRIARCH_PACKAGE_NAME matriarch)
 set(CPACK_DEBIAN_MATRIARCH_DESCRIPTION "high availability for PostgreSQL
-Runs one writable primary with its standbys and replaces it at once when it
-fails. Brings its own consensus store, stops what must not write any more, and
-reads the configuration files of Patroni.")
+Automatic failover with fencing, backups with point-in-time recovery,
+connection pooling and upgrades for PostgreSQL. Has a built-in Raft store, and
+reads Patroni's configuration files.")
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   set(CPACK_DEBIAN_MATRIARCH_PACKAGE_ARCHITECTURE arm64)
 endif()
@@ -35,8 +35,8 @@ set(CPACK_DEBIAN_MATRIARCH_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/packaging
 set(CPACK_DEBIAN_PATRONI-NAMES_PACKAGE_NAME matriarch-patroni-names)
 set(CPACK_DEBIAN_PATRONI-NAMES_PACKAGE_ARCHITECTURE all)
 set(CPACK_DEBIAN_PATRONI-NAMES_DESCRIPTION "Matriarch under the names of Patroni's programs
-Links from patroni, patronictl and their like to matriarch, for scripts and
-units that use these names.")
+Installs patroni, patronictl and Patroni's other program names as links to
+matriarch, for scripts and systemd units that use these names.")
 set(CPACK_DEBIAN_PATRONI-NAMES_PACKAGE_DEPENDS "matriarch (>= ${PROJECT_VERSION})")
 set(CPACK_DEBIAN_PATRONI-NAMES_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/packaging/debian/patroni-names/preinst
                                                      ${PROJECT_SOURCE_DIR}/packaging/debian/patroni-names/postrm)

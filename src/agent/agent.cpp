@@ -127,7 +127,7 @@ void Agent::stand_still() {
   wake_at_.reset();
   if (stopping_) exit_ = model::Exit{.code = 0};
   if (std::exchange(last_rule_, kRule) != kRule) {
-    last_says_ = "the cluster has moved to another store. This member follows if next_store is set; otherwise put the store that the other members use into its configuration file, and restart it";
+    last_says_ = "this store is closed because of a move to another store. This member follows if next_store is set; otherwise put the store that the other members use into its configuration file, and restart it";
     say_verdict();
   }
   if (const auto last = world_.board.latest()) {  // health checks go on telling the truth

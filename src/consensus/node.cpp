@@ -377,7 +377,7 @@ asio::awaitable<void> Node::Impl::mind_expulsion() {
     if (Clock::now() - led_last < kLonely) continue;
     const bool expelled = co_await is_expelled();
     if (!expelled) continue;
-    fail(fmt::format("this node (id {:x}) was taken out of the cluster and will stay stopped. To rejoin as a new member, delete {} and start the node again.",
+    fail(fmt::format("this node (id {:x}) was removed from the cluster and will stay stopped. To rejoin as a new member, delete {} and start the node again.",
                      home->identity().raft_id, settings.data_dir),
          End::kForGood);
     co_return;

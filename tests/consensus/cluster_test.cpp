@@ -442,7 +442,7 @@ TEST(StoreCluster, GrowsToFiveAndShrinksToThreeUnderLoad) {
   writer.stop();
   expect_all_there(cluster, 0, writer.acknowledged());
   EXPECT_EQ(cluster.wait_for_exit(3, 20'000ms), system::kRemoved);
-  EXPECT_THAT(cluster.log_of(3), HasSubstr("taken out of the cluster"));
+  EXPECT_THAT(cluster.log_of(3), HasSubstr("was removed from the cluster and will stay stopped"));
 }
 
 TEST(StoreCluster, ARemovalThatWouldLoseTheQuorumIsRefused) {

@@ -119,7 +119,7 @@ Probed judge_sessions(SeenSessions seen, SessionPatience patience) {
   auto queues = lock_queues_in(seen);
   std::erase_if(queues, [&](const model::LockQueue& queue) { return !stops_work(queue, patience.lock_queue); });
   for (const model::LockQueue& queue : at_most(kMostFindingsOfSessions, std::move(queues))) {
-    const std::string more = queue.roots > 1 ? fmt::format(" and {} more", queue.roots - 1) : "";
+    const std::string more = queue.roots > 1 ? fmt::format(", and by {} more", queue.roots - 1) : "";
     probed.findings["lock_queue"].push_back(finding_about(queue.sessions.front(), queue.next, [&](const auto& who) {
       return fmt::format("has {} sessions waiting for locks, blocked by {}{}", queue.waiting, who, more);
     }));

@@ -165,6 +165,11 @@ boost::json::object leave(Client& client, const Departure& departure) {
         "PostgreSQL is running, and is managed by {} again. It still has the roles matriarch, matriarch_replicator and "
         "matriarch_rewinder, and the replication slots of former members (see pg_replication_slots)",
         owner);
+  else if (!is_witness && is_last)
+    client.tell(
+        "The database is still in {}, and is stopped. To run it, see \"Starting the server without Matriarch\" in the "
+        "manual",
+        settings.postgresql.data_dir);
   else if (!is_witness)
     client.tell("Its data is still in {}. Remove that directory before this host joins again",
                 settings.postgresql.data_dir);

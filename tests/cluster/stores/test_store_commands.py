@@ -50,7 +50,7 @@ def test_status_add_and_remove(herd):
         assert removed.returncode == 0, removed.stderr
         leader = next(store for store in herd.stores if store.name == leader.name)
     assert first.process.wait(30) == 78
-    assert "was taken out of the cluster" in first.log.read_text()
+    assert "was removed from the cluster and will stay stopped" in first.log.read_text()
     herd.wait_voters(3)
 
 

@@ -45,7 +45,7 @@ TEST_F(LockQueues, AllIdleRootsAreEndedTogether) {
   EXPECT_THAT(queue().to_end, ElementsAre("2@T", "1@T"));
   EXPECT_THAT(queue().next.action,
               HasSubstr("(pid = 2 AND xact_start = 'T' OR pid = 1 AND xact_start = 'T') AND wait"));
-  EXPECT_THAT(findings().at(0).says, testing::EndsWith("idle in transaction for 1 min and 1 more"));
+  EXPECT_THAT(findings().at(0).says, testing::EndsWith("idle in transaction for 1 min, and by 1 more"));
 }
 
 TEST_F(LockQueues, BehindManyRootsOrOneOfTheServersOwnTheWaitingStatementIsEnded) {
