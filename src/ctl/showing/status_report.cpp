@@ -161,6 +161,7 @@ std::vector<std::string> planned_lines(const Facts& facts) {
 
 std::string role_text(const Facts& facts, const MemberFacts& member) {
   if (!facts.store_answered() && facts.leads(member)) return "primary";
+  if (!facts.store_answered() && !member.live.there) return "?";
   switch (member.view.role) {
     case model::MemberRole::kLeader: return "primary";
     case model::MemberRole::kStandbyLeader: return "leader";
