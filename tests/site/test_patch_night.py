@@ -78,7 +78,7 @@ def test_all_hosts_are_told_at_once(cluster, record_property):
     app.type(f"pgbench --initialize --quiet {POOLER}")
     before, load = timeline(cluster), PooledLoad(app, cluster, "load")
     # A host of the site cannot boot itself, and has no network but packages in /src.
-    line = NIGHT.replace("upgrade", "install --reinstall /src/build/packages/matriarch_*.deb").replace("reboot", "systemctl poweroff")
+    line = NIGHT.replace("upgrade --with-new-pkgs", "install --reinstall /src/build/packages/matriarch_*.deb").replace("reboot", "systemctl poweroff")
     told = {host: subprocess.Popen(host.shell(line)) for host in cluster.hosts}
     while told:
         [host] = until(lambda: [host for host in told if host.nspawn.poll() is not None], 120, "the next host goes down")
