@@ -52,7 +52,7 @@ std::string silence_borne(const model::DynamicSettings& dynamic) {
   const auto text = [](model::Milliseconds time) {
     return seconds_text(std::chrono::floor<Tenths>(std::max(time, {})));
   };
-  return fmt::format("the primary's host unreachable for {}; the network or the store down for {}",
+  return fmt::format("outages of {} (the primary's host) and {} (the network or the store)",
                      text(succession::silence_of_host_borne(dynamic)),
                      text(model::silence_of_store_borne(dynamic.timing)));
 }

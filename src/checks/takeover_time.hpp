@@ -17,7 +17,7 @@ std::string takeover_time(const Facts& facts, const model::DynamicSettings& dyna
 // The time until a primary is considered failed: the fast failover timeout, or else the ttl.
 model::Milliseconds detection_time(const Facts& facts, const model::DynamicSettings& dynamic);
 
-// "the primary's host unreachable for 1 s; the network or the store down for 5.5 s".
+// "outages of 1 s (the primary's host) and 5.5 s (the network or the store)".
 std::string silence_borne(const model::DynamicSettings& dynamic);
 
 }  // namespace matriarch::checks

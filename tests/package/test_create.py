@@ -140,7 +140,7 @@ def test_after_a_renewal_postgresql_starts_with_copies_and_keeps_the_sites_certi
     host.change(file, ("ssl_cert_file: .*", f"ssl_cert_file: {certificate}"), ("ssl_key_file: .*", f"ssl_key_file: {key}"))
     before = host.type(look)
     said = host.type("matriarch tls renew 2>&1")
-    assert (host.type(look) == before) == (f"PostgreSQL keeps {data}/server.crt" in said) == is_the_sites
+    assert (host.type(look) == before) == (f"PostgreSQL keeps using {data}/server.crt" in said) == is_the_sites
     host.type("systemctl restart matriarch@main && matriarch wait --for streaming=all --timeout 30s")
     host.write(file, as_made)
     host.type(f"systemctl restart matriarch@main && matriarch wait --for streaming=all --timeout 30s && rm {data}/server.*")

@@ -88,7 +88,8 @@ std::vector<Check> configuration_rows() {
        Verdict::kRisk,
        "each server's system identifier",
        "Members have data directories from different clusters.",
-       {"stop the member with the wrong data, and correct its scope or data_dir"},
+       {"stop the member with the wrong data, and correct its postgresql.data_dir or move that directory aside; do not "
+        "change its scope, or it becomes a second primary"},
        among_members(systems_differ)},
       {"configuration_refused", Verdict::kRisk, "the dynamic configuration",
        "The dynamic configuration is invalid, and no member applies it.", kEditConfig,

@@ -16,7 +16,8 @@ std::string after_the_next_loss(const Look& look) {
   if (facts.leader() == nullptr) return "there is no primary";
   if (const auto& store = facts.store_members; store && !store->silent_voters.empty()) {
     const std::size_t living = store->voters - store->silent_voters.size();
-    if (living <= store->voters / 2 + 1)
+    if (living <= store->voters / 2) return "the store has no quorum, so no failover is possible";
+    if (living == store->voters / 2 + 1)
       return "if one more voting member fails, the store loses its quorum and no failover is possible";
   }
   const auto ready = std::ranges::count_if(look.candidates, &Candidate::eligible);

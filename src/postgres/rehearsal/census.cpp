@@ -99,7 +99,8 @@ ProbeFinding slot_that_holds_vacuum(const CensusRow& row) {
       .says = fmt::format("cannot vacuum its catalogs: slot {} is {} transactions behind", row.name, row.value)};
   if (row.state == "false") {
     finding.next = model::NextStep::sql(fmt::format("SELECT pg_drop_replication_slot('{}')", row.name),
-                                        "only if its consumer is gone permanently; otherwise start the consumer")
+                                        "only if its consumer cannot be restarted; if the slot is permanent, remove it "
+                                        "from `slots` with edit-config instead")
                        .on_member();
   }
   return finding;

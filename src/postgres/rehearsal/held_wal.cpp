@@ -59,7 +59,9 @@ ProbeFindings slots_holding_wal(const Status& status, std::uint64_t usual_wal, c
              is_at_limit ? "; the next checkpoint will invalidate the slot (max_slot_wal_keep_size)" : end_of_it),
          .next = slot.active
                      ? model::NextStep()
-                     : step_to_drop(slot, "only if its consumer is gone permanently; otherwise start the consumer")});
+                     : step_to_drop(slot,
+                                    "only if its consumer cannot be restarted; if the slot is permanent, remove "
+                                    "it from `slots` with edit-config instead")});
   }
   return findings;
 }

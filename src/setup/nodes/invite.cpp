@@ -16,8 +16,8 @@ model::Member inviting_member(Client& client) {
 
 std::string strings_to_print_again(const Client& client, std::string_view member) {
   return fmt::format(
-      "Connection strings that list only the existing members will find no primary while {} is the primary. After it "
-      "has joined, regenerate the strings that came from `{} dsn` with --all, --for or --via direct, and any files "
+      "Connection strings that list only the existing members will find no primary while {} is the primary. Once it "
+      "is a member, regenerate the strings that came from `{} dsn` with --all, --for or --via direct, and any files "
       "from `generate` that are not updated automatically. Strings for a router or a virtual IP remain valid",
       member, client.program());
 }

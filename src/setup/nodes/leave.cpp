@@ -156,7 +156,10 @@ boost::json::object leave(Client& client, const Departure& departure) {
   if (!is_witness) remove_archive_slot(client, settings.postgresql.data_dir);
   const std::string owner = may_go_back ? give_server_back(settings) : "";
   client.tell("{} has left {}", settings.name.text, settings.scope);
-  if (cluster && !is_last)
+  if (!cluster)
+    client.inform("The cluster was not told. Once it is reachable, run this on a member: matriarch member remove {}",
+                  settings.name.text);
+  if (!is_last)
     client.inform(
         "This host has had access to the cluster's secrets. To replace them, run this on a member: matriarch "
         "rotate-secrets");

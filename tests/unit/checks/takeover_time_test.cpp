@@ -26,8 +26,7 @@ Facts with_a_synchronous_standby() {
 }
 
 TEST(TakeoverTime, TheDefaultBearsWhatTheManualSays) {
-  EXPECT_EQ(silence_borne(as_created()),
-            "the primary's host unreachable for 1 s; the network or the store down for 5.3 s");
+  EXPECT_EQ(silence_borne(as_created()), "outages of 1 s (the primary's host) and 5.3 s (the network or the store)");
 }
 
 TEST(TakeoverTime, FalseAlarmsShowWithTheirSeconds) {
