@@ -409,7 +409,7 @@ groups:
       severity: critical
     annotations:
       summary: "RELEASE: Members have data directories from different clusters."
-      description: "`matriarch status` shows the details. Next step: stop the member with the wrong data, and correct its scope or data_dir"
+      description: "`matriarch status` shows the details. Next step: stop the member with the wrong data, and correct its postgresql.data_dir or move that directory aside; do not change its scope, or it becomes a second primary"
   - alert: MatriarchConfigurationRefused
     expr: "max by (scope) (matriarch_check{scope=\"RELEASE\",check=\"configuration_refused\"} == 1)"
     for: 3m
