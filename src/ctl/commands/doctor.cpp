@@ -72,7 +72,7 @@ Judgement examine_this_host(Context& context, Facts& facts, const std::string& f
     if (check.name == "store_unreachable") return !has_own_store;
     return check.depth == checks::Depth::kDoctor && check.name != "clocks_differ" &&
            check.name != "one_failure_domain" && check.name != "takeover_off" && check.name != "site_loss" &&
-           check.name != "prepared_statements";
+           check.name != "prepared_statements" && check.name != "pgbouncer_version";
   });
 }
 
