@@ -5,6 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/thread_pool.hpp>
 #include <filesystem>
 #include <set>
 
@@ -349,8 +350,11 @@ asio::awaitable<void> Node::Impl::introduce_itself() {
 asio::awaitable<void> Node::Impl::mind_disk() {
   Complaints complaints(log);
   asio::steady_timer timer(executor);
+  // Reading a quota blocks while the file system is frozen for a snapshot, and this thread must keep renewing leases.
+  asio::thread_pool reader(1);
+  const auto read_free_space = [directory = settings.data_dir]() -> asio::awaitable<system::SystemResult<std::uint64_t>> { co_return system::free_space(directory); };
   for (;;) {
-    const auto room = system::free_space(settings.data_dir);
+    const auto room = co_await asio::co_spawn(reader, read_free_space, asio::use_awaitable);
     if (room && *room < kFull) {
       fail(fmt::format("the disk of the consensus directory {} is full ({} KiB left), so the Raft log cannot be written. Free disk space: the store needs {} MiB to start again.",
                        settings.data_dir, *room >> 10, membership::kLeastFreeBytes >> 20));
